@@ -62,7 +62,7 @@ module.exports = {
       comment: "Every file of src/ lies in a folder of the layer map: add a new folder there first",
       severity: "error",
       from: {},
-      to: { path: "^src/", pathNot: `^src/(${names.join("|")})/` },
+      to: { path: "^src/", pathNot: [`^src/(${names.join("|")})/`, "^src/index[.]ts$"] },
     },
     {
       name: "through-the-index",

@@ -6,7 +6,7 @@ import { seededRandom } from "../base/index.ts";
 import type { Random } from "../base/index.ts";
 import { nullLogger } from "../observe/index.ts";
 import type { Logger } from "../observe/index.ts";
-import { JuteWriter } from "../wire/index.ts";
+import { JuteWriter, OpCode } from "../wire/index.ts";
 import { Call } from "./call.ts";
 import type { CallParts } from "./call.ts";
 import { Chroot } from "./chroot.ts";
@@ -16,6 +16,8 @@ import { parseConnectString } from "./connect-string.ts";
 import type { ServerAddress } from "./connect-string.ts";
 import { MemberFollower } from "./follow-members.ts";
 import type { FollowParts } from "./follow-members.ts";
+import { readOnlyFallback } from "./read-only-fallback.ts";
+import { readNothing } from "./replies.ts";
 import { ServerList } from "./server-list.ts";
 import { SessionDriver } from "./session-driver.ts";
 import { SessionSignal } from "./session-signal.ts";
@@ -63,7 +65,12 @@ export class Caller {
     this.chroot = new Chroot(chroot);
     const sessionOptions = sessionOptionsOf(options, servers.length);
     this.session = new Session(sessionOptions);
-    this.signal = new SessionSignal(this.session, options.timers ?? nodeTimers);
+    const timers = options.timers ?? nodeTimers;
+    const transport = transportOf(options);
+    const sync = { op: OpCode.sync, action: "sync", read: readNothing };
+    this.signal = new SessionSignal(this.session, timers, () =>
+      this.call(sync, {}, (writer) => writer.writeString("/")),
+    );
     this.#random = options.random ?? seededRandom(Math.floor(Math.random() * 2 ** 32));
     const sixthMs = Math.ceil(sessionOptions.sessionTimeoutMs / 6);
     this.#servers = new ServerList(servers, this.#random, {
@@ -71,38 +78,46 @@ export class Caller {
       backoffMsMax: Math.min(clientDefaults.backoffMsMax, sixthMs),
     });
     this.#driver = new SessionDriver({
-      timers: options.timers ?? nodeTimers,
+      timers,
       logger: this.#logger,
-      transport: transportOf(options),
+      transport,
       servers: this.#servers,
       session: this.session,
       deliver: (effect) => this.#deliver(effect),
     });
+    if (options.readOnly === true) {
+      const { session } = this;
+      this.onState(readOnlyFallback({ servers, session, driver: this.#driver, timers, transport }));
+    }
     this.#driver.start();
   }
 
   /**
    * Resolves when the session is open. If no session can be opened, closes the client and throws.
    *
-   * @throws ZkError `connectionLoss` or `authFailed`.
+   * @throws ZkError `connectionLoss` or `authFailed`, or the signal's reason.
    */
-  async whenConnected(): Promise<void> {
+  async whenConnected({ signal }: RequestOptions): Promise<void> {
     const timeoutMs = this.#options.firstConnectTimeoutMs ?? this.session.timeoutMs;
     const timers = this.#options.timers ?? nodeTimers;
-    const state = await new Promise<SessionState>((resolve) => {
-      const forget = this.onState((newState) => {
-        cancel();
-        forget();
-        resolve(newState);
+    if (this.session.state === "connecting" && signal?.aborted !== true) {
+      await new Promise<void>((resolve) => {
+        const forget = this.onState(done);
+        const cancel = timers.start(timeoutMs, done);
+        signal?.addEventListener("abort", done);
+        function done(): void {
+          forget();
+          cancel();
+          signal?.removeEventListener("abort", done);
+          resolve();
+        }
       });
-      const cancel = timers.start(timeoutMs, () => {
-        forget();
-        resolve("connecting");
-      });
-    });
-    if (state === "connected") return;
+    }
+    const { state, hasEnded } = this.session;
+    if (state !== "connecting" && !hasEnded) return;
     const cause = this.#driver.lastFailure;
     await this.close();
+    signal?.throwIfAborted();
     const last = cause === null ? "" : ` (the last attempt: ${cause.message})`;
     const reason =
       state === "connecting"
@@ -182,6 +197,7 @@ export class Caller {
         if (this.session.hasEnded) resolve();
       });
       this.#driver.close();
+      this.signal.check();
     });
   }
 

@@ -40,7 +40,12 @@ export interface ClientOptions {
    * @default true
    */
   readonly renewSession?: boolean;
-  /** Whether the client accepts a server in read-only mode. @default false */
+  /**
+   * Whether the client accepts a server in read-only mode. It gives up its session for one after a
+   * session timeout without a server, and leaves it as soon as another server accepts writes.
+   *
+   * @default false
+   */
   readonly readOnly?: boolean;
   /** Credentials for every connection, for example `{ scheme: "digest", auth: "user:pw" }`. */
   readonly auth?: readonly Credentials[];
@@ -143,6 +148,9 @@ export interface CreateOptions extends RequestOptions {
   /** Time to live. The two modes `…WithTtl` require it; all others refuse it. */
   readonly ttlMs?: number;
 }
+
+/** Options of a client that uses only the servers that it was given, and ends with its session. */
+export const fixedSession = { renewSession: false, followMembers: false } as const;
 
 /** Values that the client uses when no option sets them. */
 export const clientDefaults = {

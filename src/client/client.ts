@@ -1,9 +1,9 @@
 /**
  * The client: ZooKeeper's operations as typed promises, over one session that changes servers by
  * itself (ZooKeeper 3.9 client protocol). Requests are carried out in the order in which they are
- * made, even if the caller awaits none of them. When a connection is lost, the requests that were
- * sent on it fail with `connectionLoss`; later requests wait for the next server. Watches survive
- * the loss of a connection. An expired session does not come back: create a new client.
+ * made, even if the caller awaits none of them. When a connection is lost, the writes that were
+ * sent on it fail with `connectionLoss`; the other requests wait for the next server. An expired
+ * session is followed by a new one. Watches survive both.
  */
 import {
   OpCode,
@@ -63,14 +63,14 @@ import { ZkError } from "./zk-error.ts";
  * @param connectString `host:port,host:port/chroot`.
  * @throws ZkError `connectionLoss` when no server accepts one within `firstConnectTimeoutMs`;
  *     `authFailed` when the credentials are refused; `badArguments` for a malformed connection
- *     string.
+ *     string. The reason of `signal`, which ends only this wait.
  */
 export async function connect(
   connectString: string,
-  options: ClientOptions = {},
+  options: ClientOptions & RequestOptions = {},
 ): Promise<EnsembleClient> {
   const client = new EnsembleClient(connectString, options);
-  await client.whenConnected();
+  await client.whenConnected(options);
   return client;
 }
 
@@ -97,12 +97,17 @@ export class EnsembleClient implements AsyncDisposable {
    *
    * @throws ZkError as `connect` does.
    */
-  whenConnected(): Promise<void> {
-    return this.#caller.whenConnected();
+  whenConnected(options: RequestOptions = {}): Promise<void> {
+    return this.#caller.whenConnected(options);
   }
 
   get state(): SessionState {
     return this.#caller.session.state;
+  }
+
+  /** Whether the state is final: the client makes no more requests. */
+  get hasEnded(): boolean {
+    return this.#caller.session.hasEnded;
   }
 
   /** 0 until the first connection. */
@@ -117,7 +122,8 @@ export class EnsembleClient implements AsyncDisposable {
 
   /**
    * A signal for work that needs the present session, because a lock or another ephemeral node
-   * belongs to it. It aborts at the latest when the ensemble may have ended the session.
+   * belongs to it. It aborts at the latest when the ensemble may have ended the session. Take it
+   * before you create the node: from its first use on, the client checks that the leader hears it.
    */
   get sessionSignal(): AbortSignal {
     return this.#caller.signal.current;

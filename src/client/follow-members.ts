@@ -10,6 +10,7 @@ import type { ReadOptions } from "./client-options.ts";
 import { formatServer } from "./connect-string.ts";
 import type { ServerAddress } from "./connect-string.ts";
 import { memberAddresses } from "./member-addresses.ts";
+import { probe } from "./probe.ts";
 import type { EnsembleConfig } from "./reconfiguration.ts";
 import type { Timers } from "./timers.ts";
 import type { Transport } from "./transport.ts";
@@ -17,8 +18,6 @@ import type { WatchEvent } from "./watch-table.ts";
 
 /** The longest pause before a client moves, so that not all move at once. */
 const MOVE_MS_MAX = 5000;
-/** Milliseconds that a new member has to accept a connection. */
-const PROBE_MS_MAX = 5000;
 
 /** What following needs of a client. */
 export interface FollowParts {
@@ -85,29 +84,9 @@ export class MemberFollower {
     if (target === undefined || random.next() >= added.length / members.length) return;
     this.#cancel();
     this.#cancel = timers.start(randomInt(random, 0, MOVE_MS_MAX), () => {
-      this.#probe(target);
-    });
-  }
-
-  #probe(server: ServerAddress): void {
-    const { transport, timers, moveTo } = this.#parts;
-    const finish = (isThere: boolean): void => {
-      this.#cancel();
-      this.#cancel = nothing;
-      connection.close();
-      if (isThere) moveTo(server);
-    };
-    const connection = transport.connect(server, {
-      opened: () => {
-        finish(true);
-      },
-      received: nothing,
-      closed: () => {
-        finish(false);
-      },
-    });
-    this.#cancel = timers.start(PROBE_MS_MAX, () => {
-      finish(false);
+      this.#cancel = probe(this.#parts, target, null, (answer) => {
+        if (answer !== null) this.#parts.moveTo(target);
+      });
     });
   }
 }

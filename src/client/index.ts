@@ -6,6 +6,7 @@ export type { StateListener } from "./caller.ts";
 export { createMarked, deleteForSure } from "./careful-create.ts";
 export type { CreatedNode } from "./careful-create.ts";
 export { EnsembleClient, connect } from "./client.ts";
+export { fixedSession } from "./client-options.ts";
 export type {
   AddWatchOptions,
   ClientOptions,

@@ -77,6 +77,11 @@ export class SessionDriver {
     this.#pumpSoon();
   }
 
+  giveUpSession(): void {
+    this.#parts.session.giveUp();
+    this.#pumpSoon();
+  }
+
   addAuth(entry: AuthEntry): void {
     this.#parts.session.addAuth(entry, this.#nowMs());
     this.#pumpSoon();

@@ -1,30 +1,41 @@
 /**
  * An AbortSignal for work that needs the session, such as the work of a lock's holder. It aborts at
- * the latest when the ensemble may have ended the session and deleted its ephemeral nodes.
+ * the latest when the ensemble may have ended the session and deleted its ephemeral nodes. From its
+ * first use on, regular syncs confirm that the leader hears of the client (`session-lease.ts`).
  */
+import { setMaxListeners } from "node:events";
 import type { Session } from "./session.ts";
 import type { Timers } from "./timers.ts";
 import { ZkError } from "./zk-error.ts";
+
+/** Part of the session timeout between two syncs; two of them span the delay of a report. */
+const SYNC_PART = 1 / 7;
 
 /** The signal of the present session. */
 export class SessionSignal {
   readonly #session: Session;
   readonly #timers: Timers;
+  readonly #sync: () => Promise<void>;
+  #cancelSync: (() => void) | null = null;
   #controller: AbortController | null = null;
   #sessionId = 0n;
   #cancelTimer: (() => void) | null = null;
 
-  constructor(session: Session, timers: Timers) {
+  constructor(session: Session, timers: Timers, sync: () => Promise<void>) {
+    this.#sync = sync;
     this.#session = session;
     this.#timers = timers;
   }
 
   /** A signal that has not aborted, unless there is no session that is certain to live. */
   get current(): AbortSignal {
+    if (!this.#session.lease.needsSyncs) void this.#keepSyncing();
     this.check();
     if (this.#controller !== null) return this.#controller.signal;
     if (this.#leftMs() <= 0) return AbortSignal.abort(mayHaveEnded());
     this.#controller = new AbortController();
+    // Each hold of the client listens.
+    setMaxListeners(0, this.#controller.signal);
     this.#sessionId = this.#session.sessionId;
     this.#arm();
     return this.#controller.signal;
@@ -35,6 +46,7 @@ export class SessionSignal {
    * are late after a pause of the process; so call it also before you rely on the signal.
    */
   check(): void {
+    if (this.#session.hasEnded) this.#cancelSync?.();
     if (this.#controller === null) return;
     if (this.#session.sessionId === this.#sessionId && this.#leftMs() > 0) return;
     this.#cancelTimer?.();
@@ -43,8 +55,17 @@ export class SessionSignal {
     controller.abort(mayHaveEnded());
   }
 
+  async #keepSyncing(): Promise<void> {
+    this.#session.lease.needsSyncs = true;
+    // A sync that fails confirms nothing, and the lease runs out.
+    await this.#sync().catch(() => undefined);
+    if (this.#session.hasEnded) return;
+    const delayMs = this.#session.timeoutMs * SYNC_PART;
+    this.#cancelSync = this.#timers.start(delayMs, () => void this.#keepSyncing());
+  }
+
   #leftMs(): number {
-    return this.#session.certainUntilMs - this.#timers.monotonicMs();
+    return this.#session.lease.untilMs - this.#timers.monotonicMs();
   }
 
   #arm(): void {

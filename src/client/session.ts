@@ -30,6 +30,7 @@ import { Heartbeat } from "./heartbeat.ts";
 import { authFailure, failureOf, isRead, lostFailure, overdueFailure } from "./request-failure.ts";
 import { RequestQueue } from "./request-queue.ts";
 import { RequestWriter } from "./request-writer.ts";
+import { SessionLease } from "./session-lease.ts";
 import type {
   AuthEntry,
   SessionEffect,
@@ -48,6 +49,7 @@ type Phase = "idle" | "handshake" | "active" | "closing" | "ended";
 
 /** One session, over any number of connections. */
 export class Session {
+  readonly lease = new SessionLease();
   readonly #options: SessionOptions;
   readonly #reader = new JuteReader();
   readonly #writer = new RequestWriter();
@@ -96,11 +98,6 @@ export class Session {
     return this.#heartbeat.timeoutMs;
   }
 
-  /** The ensemble keeps the session at least until then; -Infinity when there is none. */
-  get certainUntilMs(): number {
-    return this.#heartbeat.certainUntilMs;
-  }
-
   /** Whether the server of the last connection is in read-only mode. */
   get serverIsReadOnly(): boolean {
     return this.#serverIsReadOnly;
@@ -147,7 +144,7 @@ export class Session {
         if (this.#drop !== null) return;
         this.#reader.reset(buffer, offset, end);
         if (this.#phase === "handshake") this.#onConnectResponse(nowMs);
-        else this.#onReply();
+        else this.#onReply(nowMs);
       });
     } catch (error) {
       if (!(error instanceof WireError)) throw error;
@@ -198,6 +195,11 @@ export class Session {
     this.#isLeaving = this.#phase === "active";
   }
 
+  /** Treats a session that no server accepts as expired, if the client may get another one. */
+  giveUp(): void {
+    if (this.#state === "disconnected" && this.#options.renewSession) this.#renew();
+  }
+
   /** Forgets a watcher; returns the kinds of watches of the path that have none any more. */
   forgetWatcher(path: string, watcher: Watcher): WatchKind[] {
     return this.#watches.table.forget(path, watcher);
@@ -224,6 +226,9 @@ export class Session {
       this.#end("closed", "clientClosed");
       return;
     }
+    this.lease.ended();
+    this.#isLeaving = false;
+    this.#sendWaiting(nowMs);
     this.#phase = "closing";
     this.#phaseDeadlineMs = nowMs + this.#options.connectTimeoutMs;
     this.#closeXid = this.#queue.takeXid();
@@ -285,16 +290,22 @@ export class Session {
     }
     this.#sessionId = response.sessionId;
     this.#password = Buffer.from(response.password);
-    this.#heartbeat.opened(response.timeoutMs, this.#requestedMs);
+    this.#heartbeat.opened(response.timeoutMs);
     this.#serverIsReadOnly = response.readOnly ?? false;
+    if (this.#serverIsReadOnly) this.lease.ended();
+    else this.lease.opened(response.timeoutMs, this.#requestedMs);
     this.#phase = "active";
     this.#setState("connected");
     for (const entry of this.#credentials.all) this.#sendAuth(entry, nowMs);
     for (const watches of this.#watches.restore()) this.#writer.setWatches(watches, nowMs);
+    this.#sendWaiting(nowMs);
+  }
+
+  #sendWaiting(nowMs: number): void {
     for (const { request, xid } of this.#queue.sendWaiting()) this.#write(request, xid, nowMs);
   }
 
-  #onReply(): void {
+  #onReply(nowMs: number): void {
     const header = readReplyHeader(this.#reader);
     if (header.zxid > this.#lastZxidSeen) this.#lastZxidSeen = header.zxid;
     switch (header.xid) {
@@ -305,7 +316,7 @@ export class Session {
         this.#onAuthReply(header.err);
         return;
       case Xid.ping:
-        this.#heartbeat.pingAnswered();
+        this.lease.answered(this.#heartbeat.pingAnswered(), nowMs, false);
         break;
       case Xid.setWatches:
         if (header.err !== ErrorCode.ok) {
@@ -315,7 +326,7 @@ export class Session {
         this.#effects.push(...this.#watches.restored());
         break;
       default:
-        this.#onRequestReply(header);
+        this.#onRequestReply(header, nowMs);
     }
     this.#watches.replied(header.zxid);
   }
@@ -331,13 +342,14 @@ export class Session {
     }
   }
 
-  #onRequestReply(header: ReplyHeader): void {
+  #onRequestReply(header: ReplyHeader, nowMs: number): void {
     if (this.#phase === "closing" && header.xid === this.#closeXid) {
       this.#end("closed", "clientClosed");
       return;
     }
     const { request, submittedMs } = this.#queue.takeAnswered(header.xid);
-    this.#heartbeat.answered(submittedMs);
+    const isSync = request.op === OpCode.sync && header.err === ErrorCode.ok;
+    this.lease.answered(submittedMs, nowMs, isSync);
     this.#watches.table.register(request, header.err);
     if (header.err !== ErrorCode.ok) {
       this.#settle(request, ZkError.fromReply(header.err, request.action, request.path));
@@ -403,16 +415,16 @@ export class Session {
     this.#setState("expired");
     this.#sessionId = 0n;
     this.#password = Buffer.alloc(16);
-    this.#heartbeat.ended();
+    this.lease.ended();
     this.#failAll("sessionExpired");
-    this.#disconnect("the session is expired");
+    if (this.#phase !== "idle") this.#disconnect("the session is expired");
   }
 
   #end(state: "expired" | "auth-failed" | "closed", code: ZkErrorCode): void {
     this.#setState(state);
     this.#phase = "ended";
     this.#writer.discard();
-    this.#heartbeat.ended();
+    this.lease.ended();
     this.#failAll(code);
     for (const entry of this.#credentials.takeAll()) {
       this.#effects.push({ type: "auth", entry, failure: authFailure(entry, code) });

@@ -7,6 +7,7 @@ import type { WatchEvent, Watcher } from "./watch-table.ts";
 /** What the iterators need of a client. */
 export interface StreamingClient {
   readonly state: SessionState;
+  readonly hasEnded: boolean;
   onState(listener: (state: SessionState) => void): () => void;
   addWatch(path: string, watcher: Watcher, options: WatchOptions): Promise<void>;
   removeWatcher(path: string, watcher: Watcher): void;
@@ -23,11 +24,11 @@ export async function* watchEvents(
     // All must be read again anyway.
     if (event.type === "watchSet") stream.clear();
     if (event.type === "watchLost") stream.end();
-    else stream.push(event.path, event);
+    else stream.push(event.type === "watchSet" ? event.type : event.path, event);
   };
   try {
     await client.addWatch(path, watcher, options);
-    stream.push(path, { type: "watchSet", path });
+    watcher({ type: "watchSet", path });
     yield* stream.read(options.signal);
   } finally {
     client.removeWatcher(path, watcher);
@@ -42,7 +43,7 @@ export async function* sessionStates(
   const stream = new EventStream<SessionState>();
   const add = (state: SessionState): void => {
     stream.push({}, state);
-    if (state === "closed" || state === "auth-failed") stream.end();
+    if (client.hasEnded && state === client.state) stream.end();
   };
   const forget = client.onState(add);
   try {

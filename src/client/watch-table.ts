@@ -85,9 +85,12 @@ export interface WatchRemoval {
   readonly path: string;
 }
 
+/** The watchers of a path. Most paths have one, and a set would triple its memory. */
+type Watchers = Watcher | Set<Watcher>;
+
 /** Watches by kind and path. */
 export class WatchTable {
-  readonly #byKind: Readonly<Record<WatchKind, Map<string, Set<Watcher>>>> = {
+  readonly #byKind: Readonly<Record<WatchKind, Map<string, Watchers>>> = {
     data: new Map(),
     exist: new Map(),
     child: new Map(),
@@ -102,8 +105,8 @@ export class WatchTable {
 
   add(kind: WatchKind, path: string, watcher: Watcher): void {
     const watchers = this.#byKind[kind].get(path);
-    if (watchers === undefined) this.#byKind[kind].set(path, new Set([watcher]));
-    else watchers.add(watcher);
+    if (watchers instanceof Set) watchers.add(watcher);
+    else this.#byKind[kind].set(path, watchers ? new Set([watchers, watcher]) : watcher);
   }
 
   /**
@@ -129,12 +132,12 @@ export class WatchTable {
   takeTriggered(type: WatchEventType, path: string): Watcher[] {
     const triggered = new Set(this.#take(endedKinds[type], path));
     const { persistent, persistentRecursive } = this.#byKind;
-    for (const watcher of persistent.get(path) ?? []) triggered.add(watcher);
+    for (const watcher of each(persistent.get(path))) triggered.add(watcher);
     // Recursive watches ignore `nodeChildrenChanged`, because the children have events of their
     // own. The server sends this event for a child watch.
     if (type !== "nodeChildrenChanged" && persistentRecursive.size > 0) {
       for (const at of pathAndParents(path)) {
-        for (const watcher of persistentRecursive.get(at) ?? []) triggered.add(watcher);
+        for (const watcher of each(persistentRecursive.get(at))) triggered.add(watcher);
       }
     }
     return [...triggered];
@@ -145,7 +148,7 @@ export class WatchTable {
     const { persistent, persistentRecursive } = this.#byKind;
     const found = new Map<string, Watcher[]>();
     for (const path of new Set([...persistent.keys(), ...persistentRecursive.keys()])) {
-      const both = [...(persistent.get(path) ?? []), ...(persistentRecursive.get(path) ?? [])];
+      const both = [...each(persistent.get(path)), ...each(persistentRecursive.get(path))];
       found.set(path, [...new Set(both)]);
     }
     return found;
@@ -158,8 +161,8 @@ export class WatchTable {
   forget(path: string, watcher: Watcher): WatchKind[] {
     return watchKinds.filter((kind) => {
       const watchers = this.#byKind[kind].get(path);
-      if (watchers?.delete(watcher) !== true || watchers.size > 0) return false;
-      return this.#byKind[kind].delete(path);
+      const wasLast = watchers instanceof Set && watchers.delete(watcher) && watchers.size === 0;
+      return (wasLast || watchers === watcher) && this.#byKind[kind].delete(path);
     });
   }
 
@@ -174,11 +177,15 @@ export class WatchTable {
   #take(kinds: readonly WatchKind[], path: string): Set<Watcher> {
     const taken = new Set<Watcher>();
     for (const kind of kinds) {
-      for (const watcher of this.#byKind[kind].get(path) ?? []) taken.add(watcher);
+      for (const watcher of each(this.#byKind[kind].get(path))) taken.add(watcher);
       this.#byKind[kind].delete(path);
     }
     return taken;
   }
+}
+
+function each(watchers: Watchers | undefined): Iterable<Watcher> {
+  return typeof watchers === "function" ? [watchers] : (watchers ?? []);
 }
 
 function pathAndParents(path: string): string[] {

@@ -49,6 +49,53 @@ async function failureOf(promise: Promise<unknown>): Promise<ZkError> {
   );
 }
 
+describe("waiting for the first session", () => {
+  test("ends with the signal, and leaves no timer", async () => {
+    const { client, timers } = await openClient();
+    const stop = new AbortController();
+    const waiting = client.whenConnected({ signal: stop.signal });
+    stop.abort(new Error("enough"));
+    await expect(waiting).rejects.toThrow("enough");
+    expect([client.state, timers.pendingCount]).toEqual(["closed", 0]);
+  });
+
+  test("ends at once when there is one", async () => {
+    const { client } = await connectClient();
+    await client.whenConnected();
+    expect(client.state).toBe("connected");
+  });
+});
+
+test("a change of the watched node does not replace `watchSet` for a slow reader", async () => {
+  const { client, transport, timers } = await connectClient();
+  const events = client.watch("/a");
+  const first = events.next();
+  await timers.settle();
+  transport.last.handlers.received(reply(1));
+  await first;
+  transport.last.handlers.closed(null);
+  await timers.advance(0);
+  transport.last.accept();
+  transport.last.handlers.received(reply(-8));
+  transport.last.handlers.received(notification(EventType.nodeDataChanged, "/a"));
+  await timers.settle();
+  expect((await events.next()).value).toMatchObject({ type: "watchSet" });
+  expect((await events.next()).value).toMatchObject({ type: "nodeDataChanged" });
+});
+
+test("a client of a read-only server moves to one that accepts writes", async () => {
+  const { client, transport, timers } = await openClient("zk1,zk2", { readOnly: true });
+  transport.last.accept(Buffer.concat([accepted().subarray(0, -1), Buffer.of(1)]));
+  for (const mode of ["ro", "rw"]) {
+    await timers.advance(1000);
+    transport.last.handlers.opened();
+    expect(String(transport.last.takeSent())).toBe("isro");
+    transport.last.handlers.received(Buffer.from(mode));
+  }
+  await timers.advance(0);
+  expect([client.state, transport.last.server]).toEqual(["disconnected", "zk2:2181"]);
+});
+
 describe("operations", () => {
   test("each sends its opcode and resolves with its result", async () => {
     const { client, transport, timers } = await connectClient();

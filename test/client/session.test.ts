@@ -575,26 +575,36 @@ describe("an expired session that is renewed", () => {
 });
 
 describe("the time until which a session is certain to live", () => {
-  test("counts from when an answered request was made", () => {
+  function syncing(): { harness: Harness; answer: (atMs: number, op: number) => number } {
     const harness = new Harness();
-    expect(harness.session.certainUntilMs).toBe(-Infinity);
+    harness.session.lease.needsSyncs = true;
     harness.open();
-    harness.nowMs = 1500;
+    harness.nowMs = 1100;
     harness.receive(accepted());
-    expect(harness.session.certainUntilMs).toBe(1000 + 4500);
-    harness.tick(2000);
-    harness.nowMs = 3600;
-    expect(harness.session.certainUntilMs).toBe(1000 + 4500);
-    harness.receive(reply(-2));
-    expect(harness.session.certainUntilMs).toBe(3500 + 4500);
-    harness.nowMs = 3700;
-    harness.submit(new TestRequest("/1"));
-    harness.nowMs = 3800;
-    harness.receive(reply(1, result("x")));
+    let xid = 0;
+    const answer = (atMs: number, op: number): number => {
+      harness.nowMs = atMs;
+      harness.submit(new TestRequest("/1", { op }));
+      harness.receive(reply((xid += 1), result("x")));
+      return harness.session.lease.untilMs;
+    };
+    return { harness, answer };
+  }
+
+  test("counts from a request that was answered a quarter of the timeout before a sync", () => {
+    const { harness, answer } = syncing();
+    expect(answer(2000, OpCode.getData)).toBe(1000 + 5625);
+    expect(answer(3499, OpCode.sync)).toBe(1000 + 5625);
+    expect(answer(3500, OpCode.sync)).toBe(2000 + 5625);
     harness.lose();
-    expect(harness.session.certainUntilMs).toBe(3700 + 4500);
+    expect(harness.session.lease.untilMs).toBe(2000 + 5625);
     harness.connect(expired());
-    expect(harness.session.certainUntilMs).toBe(-Infinity);
+    expect(harness.session.lease.untilMs).toBe(-Infinity);
+  });
+
+  test("is not extended by reads, which a follower answers also when it is cut off", () => {
+    const { answer } = syncing();
+    for (const atMs of [2000, 4000, 6000]) expect(answer(atMs, OpCode.getData)).toBe(1000 + 5625);
   });
 });
 

@@ -3,6 +3,7 @@
  * reads to clients that accept read-only sessions.
  */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { connect } from "../../src/index.ts";
 import { askFourLetterWord } from "../compat/support/four-letter-word.ts";
 import { ErrorCode, OpCode } from "../../src/wire/index.ts";
 import { RawClient, body, dataOf } from "./support/raw-client.ts";
@@ -78,5 +79,20 @@ describe("A server without a quorum", () => {
     const gone = await RawClient.open(port(), again);
     expect(gone.session).toMatchObject({ sessionId: 0n, timeoutMs: 0 });
     await resumed.client.destroy();
+  });
+
+  test("is where the client library falls back to, until it can write again", async () => {
+    const options = { readOnly: true, sessionTimeoutMs: 3000 };
+    await using client = await connect(ensemble.connectString([survivor]), options);
+    await client.create("/fallback", "kept");
+    await ensemble.kill(...others);
+    await eventually("the client only reads", () => client.serverIsReadOnly);
+    expect(String((await client.getData("/fallback")).data)).toBe("kept");
+    await expect(client.delete("/fallback")).rejects.toMatchObject({ code: "notReadOnly" });
+    expect(client.sessionSignal.aborted).toBe(true);
+    await ensemble.startServer(others[0]!);
+    await eventually("the client may write", () => !client.serverIsReadOnly, 30_000);
+    await client.delete("/fallback");
+    expect(client.sessionSignal.aborted).toBe(false);
   });
 });

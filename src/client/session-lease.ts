@@ -1,0 +1,60 @@
+/**
+ * The time until which the ensemble is certain to keep a session. Times are of the clock of
+ * `Session`.
+ *
+ * Only the leader ends sessions. A follower reports its clients' requests to it every half tick,
+ * which is at most a quarter of a session timeout. A follower that is cut off reports nothing, but
+ * still answers pings and reads for a while. So a request counts only when the leader has answered
+ * a sync that was made a quarter of the timeout later, on the same connection.
+ */
+
+/** Part of the session timeout within which a follower reports a request. */
+const REPORT_PART = 1 / 4;
+/** Part of the session timeout that is left out, for late timers and clocks that drift. */
+const MARGIN_PART = 1 / 16;
+/** Part of the session timeout within which further answers are not recorded. */
+const SAMPLE_PART = 1 / 32;
+
+/** The lease of one session. */
+export class SessionLease {
+  /** Whether the client sends syncs to confirm the lease. Until then, every answer confirms it. */
+  needsSyncs = false;
+  #timeoutMs = 0;
+  #provenMs = -Infinity;
+  /** Requests that the leader may not know of, oldest first; null while answers prove nothing. */
+  #unconfirmed: { readonly submittedMs: number; readonly answeredMs: number }[] | null = null;
+
+  /** The session lives at least until then; -Infinity when there is none. */
+  get untilMs(): number {
+    return this.#provenMs + this.#timeoutMs * (1 - MARGIN_PART);
+  }
+
+  /** The leader has accepted the session, which was requested at `requestedMs`. */
+  opened(timeoutMs: number, requestedMs: number): void {
+    this.#timeoutMs = timeoutMs;
+    this.#provenMs = requestedMs;
+    this.#unconfirmed = [];
+  }
+
+  /** The session has ended, or its server has no leader. */
+  ended(): void {
+    this.#provenMs = -Infinity;
+    this.#unconfirmed = null;
+  }
+
+  /** Records the answer to a request; `isSync` is true for a sync that succeeded. */
+  answered(submittedMs: number, answeredMs: number, isSync: boolean): void {
+    const requests = this.#unconfirmed;
+    if (requests === null) return;
+    const mayConfirm = isSync || !this.needsSyncs;
+    const reportedMs = submittedMs - this.#timeoutMs * REPORT_PART;
+    while (mayConfirm && requests[0] !== undefined && requests[0].answeredMs <= reportedMs) {
+      this.#provenMs = Math.max(this.#provenMs, requests[0].submittedMs);
+      requests.shift();
+    }
+    const lastMs = requests.at(-1)?.answeredMs ?? -Infinity;
+    if (answeredMs - lastMs < this.#timeoutMs * SAMPLE_PART) return;
+    // A request that is older than the timeout proves nothing any more.
+    if (requests.push({ submittedMs, answeredMs }) > 1 / SAMPLE_PART) requests.shift();
+  }
+}
