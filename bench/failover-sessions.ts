@@ -8,9 +8,9 @@
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
-import { connect } from "../src/client/index.ts";
 import type { EnsembleClient } from "../src/client/index.ts";
 import { waitUntilServing } from "../test/compat/support/server-process.ts";
+import { connect } from "../test/support/strict-client.ts";
 import { describeMachine } from "./machine.ts";
 import { formatCount, parseNumber } from "./numbers.ts";
 import { SideName, startSide } from "./side.ts";

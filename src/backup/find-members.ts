@@ -1,5 +1,5 @@
 /** Asks an ensemble where its members listen for learners. */
-import { connect } from "../client/index.ts";
+import { connect, fixedSession } from "../client/index.ts";
 import { parseQuorumConfig } from "../wire/index.ts";
 import type { PeerAddress } from "../wire/index.ts";
 import { BackupError } from "./backup-error.ts";
@@ -13,6 +13,7 @@ const CONNECT_MS_MAX = 8000;
  */
 export async function findMembers(servers: string): Promise<PeerAddress[]> {
   const client = await connect(servers, {
+    ...fixedSession,
     firstConnectTimeoutMs: CONNECT_MS_MAX,
   });
   try {

@@ -4,7 +4,7 @@
  * -w it first waits for the event of the watch. Otherwise the shell reads commands line by line.
  */
 import type { Command } from "commander";
-import { connect } from "../client/index.ts";
+import { connect, fixedSession } from "../client/index.ts";
 import type { WatchEvent, Watcher } from "../client/index.ts";
 import { readTextLines } from "./read-text-lines.ts";
 import { listCommands } from "./shell/commands.ts";
@@ -70,6 +70,7 @@ export function registerShell(program: Command, deps: ShellDeps): void {
 
 function connectWith(flags: ShellFlags, { stderr }: ShellDeps): Connect {
   const options = {
+    ...fixedSession,
     firstConnectTimeoutMs: parseMs("--timeout", flags.timeout),
     sessionTimeoutMs: parseMs("--session-timeout", flags.sessionTimeout),
     readOnly: flags.readOnly ?? false,

@@ -4,9 +4,9 @@
  * its archive after its namespace was deleted.
  */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { connect } from "../../src/client/index.ts";
 import type { EnsembleClient } from "../../src/client/index.ts";
 import { eventually } from "../integration/support/test-ensemble.ts";
+import { connect } from "../support/strict-client.ts";
 import { allowedBy, callsOf, isForBackups } from "./support/audit.ts";
 import { clusterTransport } from "./support/cluster-transport.ts";
 import {

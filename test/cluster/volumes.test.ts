@@ -5,9 +5,9 @@
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { connect } from "../../src/client/index.ts";
 import { eventually } from "../integration/support/test-ensemble.ts";
 import { dumpTree, formatDump } from "../integration/support/tree-dump.ts";
+import { connect } from "../support/strict-client.ts";
 import {
   EnsembleOnCluster,
   installOperator,

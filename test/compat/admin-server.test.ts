@@ -4,8 +4,8 @@
  * types.
  */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { connect } from "../../src/client/index.ts";
 import type { EnsembleClient } from "../../src/client/index.ts";
+import { connect } from "../support/strict-client.ts";
 import { askAdmin, askAdminJson, enableAdminServers } from "./support/admin-client.ts";
 import { ServerGroup } from "./support/server-group.ts";
 import type { ServerKind } from "./support/server-group.ts";

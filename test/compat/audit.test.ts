@@ -6,8 +6,9 @@
 import { readFileSync } from "node:fs";
 import path from "node:path";
 import { expect, test } from "vitest";
-import { connect, openAcl } from "../../src/client/index.ts";
+import { openAcl } from "../../src/client/index.ts";
 import type { CreateModeName } from "../../src/client/index.ts";
+import { connect } from "../support/strict-client.ts";
 import { installApacheZooKeeper } from "./support/apache-zookeeper.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
 import { ServerGroup } from "./support/server-group.ts";

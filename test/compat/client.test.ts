@@ -6,7 +6,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
-import { MultiError, ZkError, connect } from "../../src/client/index.ts";
+import { MultiError, ZkError } from "../../src/client/index.ts";
 import type {
   EnsembleClient,
   ServerAddress,
@@ -17,6 +17,7 @@ import type {
   WatchEvent,
 } from "../../src/client/index.ts";
 import { nodeTransport } from "../../src/client/transport-node.ts";
+import { connect } from "../support/strict-client.ts";
 import {
   installApacheZooKeeper,
   startApacheEnsemble,

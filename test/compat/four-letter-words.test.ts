@@ -3,8 +3,8 @@
  * answers must be the same, except for numbers, addresses, ids, times and the server's environment.
  */
 import { afterAll, describe, expect, test } from "vitest";
-import { connect } from "../../src/client/index.ts";
 import type { EnsembleClient } from "../../src/client/index.ts";
+import { connect } from "../support/strict-client.ts";
 import { askFourLetterWord } from "./support/four-letter-word.ts";
 import { ServerGroup } from "./support/server-group.ts";
 import type { ServerKind } from "./support/server-group.ts";

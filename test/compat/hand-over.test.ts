@@ -4,7 +4,7 @@
  * all writes on their disks.
  */
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { connect } from "../../src/client/index.ts";
+import { connect } from "../support/strict-client.ts";
 import { askAdminJson, enableAdminServers } from "./support/admin-client.ts";
 import { installApacheZooKeeper } from "./support/apache-zookeeper.ts";
 import { describeWithPeers } from "./support/real-peers.ts";

@@ -2,8 +2,8 @@
  * Tests the operator's checks of ZooKeeper servers before an import. They must not change anything.
  */
 import { describe, expect, onTestFinished, test } from "vitest";
-import { connect } from "../../src/client/index.ts";
 import { NetworkMemberAccess } from "../../src/operator/index.ts";
+import { connect } from "../support/strict-client.ts";
 import { installApacheZooKeeper } from "./support/apache-zookeeper.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
 import { ServerGroup } from "./support/server-group.ts";

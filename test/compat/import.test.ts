@@ -5,10 +5,10 @@
  * session ends.
  */
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { connect } from "../../src/client/index.ts";
 import { dumpTree } from "../integration/support/tree-dump.ts";
 import { Workload } from "../integration/support/workload.ts";
 import { findViolations } from "../integration/support/write-history.ts";
+import { connect } from "../support/strict-client.ts";
 import { installApacheZooKeeper } from "./support/apache-zookeeper.ts";
 import { installKazoo } from "./support/kazoo.ts";
 import { LoopbackOperator } from "./support/loopback-operator.ts";

@@ -6,9 +6,9 @@
 import { readFile, readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { connect } from "../../src/client/index.ts";
 import type { EnsembleClient } from "../../src/client/index.ts";
 import { JuteWriter, OpCode, openAcl, writeCreateRequest } from "../../src/wire/index.ts";
+import { connect } from "../support/strict-client.ts";
 import { unusualWarnings } from "./support/apache-warnings.ts";
 import { installApacheZooKeeper } from "./support/apache-zookeeper.ts";
 import { connectTo, moveSession, useAll } from "./support/mixed-use.ts";

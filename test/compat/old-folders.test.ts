@@ -4,7 +4,7 @@
  * releases in between write the same files.
  */
 import { afterEach, expect, test } from "vitest";
-import { connect } from "../../src/client/index.ts";
+import { connect } from "../support/strict-client.ts";
 import { installApacheZooKeeper } from "./support/apache-zookeeper.ts";
 import { leaveSession } from "./support/busy-tree.ts";
 import { describeWithPeers } from "./support/real-peers.ts";

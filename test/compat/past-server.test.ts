@@ -1,11 +1,11 @@
 /** A moment of the past as a server: real clients read what was there, and cannot change it. */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { randomInt, seededRandom } from "../../src/base/index.ts";
-import { connect } from "../../src/client/index.ts";
 import { formatHex } from "../../src/wire/index.ts";
 import { CommandRun } from "../integration/support/command-run.ts";
 import { TestEnsemble, eventually } from "../integration/support/test-ensemble.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
+import { connect } from "../support/strict-client.ts";
 import { installApacheZooKeeper, runZkCliCommands } from "./support/apache-zookeeper.ts";
 import { installKazoo, runKazoo } from "./support/kazoo.ts";
 import { describeWithPeers } from "./support/real-peers.ts";

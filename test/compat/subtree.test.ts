@@ -5,8 +5,8 @@
 import { readFileSync } from "node:fs";
 import path from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { connect } from "../../src/client/index.ts";
 import { CommandRun } from "../integration/support/command-run.ts";
+import { connect } from "../support/strict-client.ts";
 import { installApacheZooKeeper } from "./support/apache-zookeeper.ts";
 import { findFreePorts } from "./support/ports.ts";
 import { describeWithPeers } from "./support/real-peers.ts";

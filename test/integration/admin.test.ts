@@ -6,13 +6,13 @@ import { appendFile } from "node:fs/promises";
 import { createServer } from "node:net";
 import type { AddressInfo } from "node:net";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
-import { connect } from "../../src/client/index.ts";
 import type { EnsembleClient } from "../../src/client/index.ts";
 import { formatHex } from "../../src/wire/index.ts";
 import { askAdmin, askAdminJson } from "../compat/support/admin-client.ts";
 import type { ZooCfg } from "../compat/support/member-layout.ts";
 import { findFreePorts } from "../compat/support/ports.ts";
 import { superUser } from "../compat/support/tree-dump.ts";
+import { connect } from "../support/strict-client.ts";
 import { TestEnsemble, eventually } from "./support/test-ensemble.ts";
 
 const superDigestKey = "DigestAuthenticationProvider.superDigest";

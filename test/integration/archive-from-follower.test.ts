@@ -5,11 +5,11 @@ import path from "node:path";
 import { expect, test } from "vitest";
 import { FolderStore, listEnsembles, openArchive } from "../../src/backup/index.ts";
 import { lastArchived } from "../../src/backup/archive.ts";
-import { connect } from "../../src/client/index.ts";
 import { askFourLetterWord } from "../compat/support/four-letter-word.ts";
 import { connectStringOf } from "../compat/support/member-layout.ts";
 import { findFreePorts } from "../compat/support/ports.ts";
 import { ServerGroup } from "../compat/support/server-group.ts";
+import { connect } from "../support/strict-client.ts";
 import { CommandRun } from "./support/command-run.ts";
 import { eventually } from "./support/test-ensemble.ts";
 

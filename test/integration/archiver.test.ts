@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import path from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { ArchiverReport } from "../../src/backup/archiver-status.ts";
-import { connect } from "../../src/client/index.ts";
+import { connect } from "../support/strict-client.ts";
 import { CommandRun } from "./support/command-run.ts";
 import { TestEnsemble, eventually } from "./support/test-ensemble.ts";
 

@@ -6,9 +6,9 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
-import { connect } from "../../src/client/index.ts";
 import { formatHex } from "../../src/wire/index.ts";
 import { SmallS3, refuse } from "../backup/support/small-s3.ts";
+import { connect } from "../support/strict-client.ts";
 import { CommandRun } from "./support/command-run.ts";
 import { TestEnsemble, eventually } from "./support/test-ensemble.ts";
 

@@ -5,12 +5,12 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import type { ArchiverReport } from "../../src/backup/archiver-status.ts";
 import { FolderStore, createBase, findMembers, openArchive } from "../../src/backup/index.ts";
 import { rebuildTree } from "../../src/backup/rebuild-tree.ts";
-import { connect } from "../../src/client/index.ts";
 import { systemClock } from "../../src/main/system-clock.ts";
 import { nullLogger } from "../../src/observe/index.ts";
 import { verifyFolders } from "../../src/storage/index.ts";
 import { TreeRecovery } from "../../src/tree/index.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
+import { connect } from "../support/strict-client.ts";
 import { CommandRun } from "./support/command-run.ts";
 import { TestEnsemble, eventually } from "./support/test-ensemble.ts";
 

@@ -6,7 +6,7 @@
 import { appendFileSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { afterEach, describe, expect, test } from "vitest";
-import { connect } from "../../src/client/index.ts";
+import { connect } from "../support/strict-client.ts";
 import { TestEnsemble, eventually } from "./support/test-ensemble.ts";
 import { dumpTree, formatDump } from "./support/tree-dump.ts";
 

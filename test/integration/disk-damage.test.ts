@@ -6,9 +6,9 @@
 import { readFileSync, readdirSync, statSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { connect } from "../../src/client/index.ts";
 import { askFourLetterWord } from "../compat/support/four-letter-word.ts";
 import { describeWithDiskFaults, diskFaults } from "../support/disk-faults.ts";
+import { connect } from "../support/strict-client.ts";
 import { TestEnsemble, eventually } from "./support/test-ensemble.ts";
 import { dumpTree, formatDump } from "./support/tree-dump.ts";
 

@@ -6,7 +6,6 @@ import { appendFileSync, cpSync } from "node:fs";
 import path from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { expect, onTestFinished, test } from "vitest";
-import { connect } from "../../src/client/index.ts";
 import type { EnsembleClient } from "../../src/client/index.ts";
 import { systemClock } from "../../src/main/system-clock.ts";
 import type { LogFields, Logger } from "../../src/observe/index.ts";
@@ -16,6 +15,7 @@ import { connectStringOf, layOutEnsemble } from "../compat/support/member-layout
 import type { MemberLayout } from "../compat/support/member-layout.ts";
 import { describeWithSmallDisks, smallDisk } from "../support/small-disk.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
+import { connect } from "../support/strict-client.ts";
 import { eventually } from "./support/test-ensemble.ts";
 
 const MiB = 1024 * 1024;

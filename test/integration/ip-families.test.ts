@@ -1,8 +1,8 @@
 /** Servers that use only IPv6 among themselves, with clients and programs of either IP family. */
 import { networkInterfaces } from "node:os";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { connect } from "../../src/client/index.ts";
 import { findFreePorts } from "../compat/support/ports.ts";
+import { connect } from "../support/strict-client.ts";
 import { TestEnsemble } from "./support/test-ensemble.ts";
 
 const hasIpv6 = Object.values(networkInterfaces()).some((each) =>

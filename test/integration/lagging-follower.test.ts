@@ -4,9 +4,9 @@
  * logged (TRUNC). In the end all servers hold the same tree, also after a restart from their disks.
  */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { connect } from "../../src/client/index.ts";
 import { OpCode } from "../../src/wire/index.ts";
 import { askFourLetterWord } from "../compat/support/four-letter-word.ts";
+import { connect } from "../support/strict-client.ts";
 import { RawClient, body, request } from "./support/raw-client.ts";
 import { TestEnsemble, eventually } from "./support/test-ensemble.ts";
 import { dumpTree, formatDump } from "./support/tree-dump.ts";

@@ -17,13 +17,13 @@ import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { connect } from "../../src/client/index.ts";
 import { systemClock } from "../../src/main/system-clock.ts";
 import { LocalEnsemble, defaultSpec } from "../../src/operator/index.ts";
 import type { Ensemble, LocalEvent } from "../../src/operator/index.ts";
 import { PortClaims } from "../../src/operator/local/port-claims.ts";
 import { choosePorts } from "../../src/operator/local/ports.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
+import { connect } from "../support/strict-client.ts";
 
 const ENTRY = fileURLToPath(new URL("../../src/main/ensemble.ts", import.meta.url));
 const timeout = 120_000;

@@ -5,10 +5,10 @@
  * everything that the survivor had.
  */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { connect } from "../../src/client/index.ts";
 import { LoopbackOperator } from "../compat/support/loopback-operator.ts";
 import type { StatusSeen } from "../compat/support/loopback-operator.ts";
 import type { Json } from "../operator/kube/support/fake-api-server.ts";
+import { connect } from "../support/strict-client.ts";
 import { eventually } from "./support/test-ensemble.ts";
 import { dumpTree } from "./support/tree-dump.ts";
 

@@ -97,13 +97,13 @@ describe("A reconfiguration", () => {
       expect(joined.text).toContain(ensemble.line(4, "observer"));
       expect(joined.stat).toMatchObject({ version: -1, mzxid: joined.version });
       expect(events).toEqual(["/zookeeper/config"]);
-      const promoted = await ensemble.reconfigure([1, 2, 3], { add: [ensemble.line(4)] });
-      expect(promoted.text).toContain(ensemble.line(4));
-      expect(await whenAgreed(ensemble, 1, 2, 3, 4)).toBe(promoted.text);
       await eventually("a client moves to the new server", () => {
         return mover.ports.at(-1) === ensemble.clientPort(4) && mover.client.state === "connected";
       });
       expect(await mover.finish()).toEqual([]);
+      const promoted = await ensemble.reconfigure([1, 2, 3], { add: [ensemble.line(4)] });
+      expect(promoted.text).toContain(ensemble.line(4));
+      expect(await whenAgreed(ensemble, 1, 2, 3, 4)).toBe(promoted.text);
     },
   );
 

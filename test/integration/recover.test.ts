@@ -14,8 +14,8 @@ import {
 import path from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { connect } from "../../src/client/index.ts";
 import { runCommand } from "../compat/support/run-command.ts";
+import { connect } from "../support/strict-client.ts";
 import { TestEnsemble } from "./support/test-ensemble.ts";
 import { dumpTree, formatDump } from "./support/tree-dump.ts";
 

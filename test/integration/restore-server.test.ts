@@ -3,12 +3,12 @@ import { readdirSync } from "node:fs";
 import path from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { randomInt, seededRandom } from "../../src/base/index.ts";
-import { connect } from "../../src/client/index.ts";
 import { verifyFolders } from "../../src/storage/index.ts";
 import { TreeRecovery } from "../../src/tree/index.ts";
 import { nullLogger } from "../../src/observe/index.ts";
 import { formatHex, zxidEpoch } from "../../src/wire/index.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
+import { connect } from "../support/strict-client.ts";
 import { CommandRun } from "./support/command-run.ts";
 import { TestEnsemble } from "./support/test-ensemble.ts";
 

@@ -4,12 +4,12 @@ import { appendFileSync, readdirSync } from "node:fs";
 import { connect as openSocket } from "node:net";
 import { dirname, join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { connect } from "../../src/client/index.ts";
 import { systemClock } from "../../src/main/system-clock.ts";
 import { nullLogger } from "../../src/observe/index.ts";
 import { loadServerConfig } from "../../src/config/index.ts";
 import { startServer } from "../../src/server/index.ts";
 import { askFourLetterWord } from "../compat/support/four-letter-word.ts";
+import { connect } from "../support/strict-client.ts";
 import { startInProcess, startLeader } from "./support/in-process-server.ts";
 
 async function modeOf(port: number): Promise<string | undefined> {

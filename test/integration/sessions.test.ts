@@ -4,10 +4,10 @@
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { connect } from "../../src/client/index.ts";
 import type { SessionState } from "../../src/client/index.ts";
 import { CreateMode, ErrorCode, EventType, OpCode } from "../../src/wire/index.ts";
 import type { ConnectResponse } from "../../src/wire/index.ts";
+import { connect } from "../support/strict-client.ts";
 import { RawClient, body, connectRequest, dataOf, eventOf, request } from "./support/raw-client.ts";
 import { TestEnsemble } from "./support/test-ensemble.ts";
 

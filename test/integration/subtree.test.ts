@@ -8,9 +8,10 @@ import path from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { compareSubtree, exportLive, importSubtree } from "../../src/backup/index.ts";
 import type { Subtree, SubtreeImport } from "../../src/backup/index.ts";
-import { connect, openAcl } from "../../src/client/index.ts";
+import { openAcl } from "../../src/client/index.ts";
 import type { EnsembleClient } from "../../src/client/index.ts";
 import { formatHex } from "../../src/wire/index.ts";
+import { connect } from "../support/strict-client.ts";
 import { CommandRun } from "./support/command-run.ts";
 import { TestEnsemble, eventually } from "./support/test-ensemble.ts";
 

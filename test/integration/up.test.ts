@@ -13,9 +13,9 @@ import {
 import { connect as openSocket } from "node:net";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { connect } from "../../src/client/index.ts";
 import { findFreePorts } from "../compat/support/ports.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
+import { connect } from "../support/strict-client.ts";
 import { ANY_PORTS, CommandRun } from "./support/command-run.ts";
 
 const YAML = "apiVersion: ensemble.dev/v1\nkind: Ensemble\nmetadata: {name: demo}\n";

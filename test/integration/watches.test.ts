@@ -3,9 +3,9 @@
  * change. A client that reconnects to another server gets the events that it missed.
  */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { connect } from "../../src/client/index.ts";
 import type { EnsembleClient, WatchEvent } from "../../src/client/index.ts";
 import { ErrorCode, EventType, OpCode, Xid } from "../../src/wire/index.ts";
+import { connect } from "../support/strict-client.ts";
 import { RawClient, body, dataOf, eventOf, request } from "./support/raw-client.ts";
 import type { RawReply } from "./support/raw-client.ts";
 import { TestEnsemble, eventually } from "./support/test-ensemble.ts";

@@ -46,7 +46,7 @@ export class ShellSession {
 
   /** Whether the session has ended by itself. */
   get isLost(): boolean {
-    return this.#client !== undefined && hasEnded(this.#client);
+    return this.#client !== undefined && this.#client.hasEnded;
   }
 
   /** Ends the current session, if any, and opens another on `servers`. @throws ZkError */
@@ -56,7 +56,7 @@ export class ShellSession {
     const client = await this.#connect(servers);
     this.#client = client;
     client.onState(() => {
-      if (this.#client === client && hasEnded(client)) this.#reportLoss();
+      if (this.#client === client && client.hasEnded) this.#reportLoss();
     });
   }
 
@@ -66,8 +66,4 @@ export class ShellSession {
     this.#client = undefined;
     await client?.close();
   }
-}
-
-function hasEnded({ state }: EnsembleClient): boolean {
-  return state === "expired" || state === "auth-failed" || state === "closed";
 }

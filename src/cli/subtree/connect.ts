@@ -1,7 +1,7 @@
 /** Connects the commands for subtrees to an ensemble, with the identities that the user gives. */
 import { readFileSync } from "node:fs";
 import { SubtreeError } from "../../backup/index.ts";
-import { connect } from "../../client/index.ts";
+import { connect, fixedSession } from "../../client/index.ts";
 import type { Credentials, EnsembleClient } from "../../client/index.ts";
 import { FileError } from "../../files/index.ts";
 import { explainNoServer } from "../shell/explain-no-server.ts";
@@ -19,6 +19,7 @@ export interface ConnectFlags {
 /** @throws SubtreeError `usage` for a wrong option; ZkError when no server accepts the client. */
 export async function connectByFlags(flags: ConnectFlags): Promise<EnsembleClient> {
   const options = {
+    ...fixedSession,
     firstConnectTimeoutMs: readMs("--timeout", flags.timeout),
     sessionTimeoutMs: readMs("--session-timeout", flags.sessionTimeout),
     auth: readCredentials(flags),

@@ -3,7 +3,7 @@
  * reads the state of these servers during the import. They need no admin server, because a client
  * session and `srvr` tell enough. The checks change nothing.
  */
-import { ZkError, connect, parseConnectString } from "../../client/index.ts";
+import { ZkError, connect, parseConnectString, fixedSession } from "../../client/index.ts";
 import type { EnsembleClient } from "../../client/index.ts";
 import type { ImportReading, ImportedServer } from "../plan/ensemble-observed.ts";
 import type { ImportSource } from "./member-access.ts";
@@ -84,6 +84,7 @@ async function openSession(
       return problem("ServersUnreachable", `${address} does not serve, or does not answer 'srvr'`);
     }
     const client = await connect(address, {
+      ...fixedSession,
       sessionTimeoutMs: SESSION_TIMEOUT_MS,
       firstConnectTimeoutMs: ASK_TIMEOUT_MS,
       connectTimeoutMs: ASK_TIMEOUT_MS,

@@ -3,7 +3,7 @@
  * the membership that the change was decided on. Each call opens its own session, because calls are
  * rare and share no state.
  */
-import { connect } from "../../client/index.ts";
+import { connect, fixedSession } from "../../client/index.ts";
 import type { EnsembleClient, EnsembleConfig, MembershipChange } from "../../client/index.ts";
 import { parseQuorumConfig } from "../../wire/index.ts";
 import type { ServerRole } from "../../wire/index.ts";
@@ -69,25 +69,14 @@ async function useClient<T>(
 
 async function reach(access: EnsembleAccess): Promise<EnsembleClient> {
   const { servers, credentials, timeoutMs, signal } = access;
-  signal.throwIfAborted();
-  const aborted = new Promise<never>((_, reject) => {
-    signal.addEventListener("abort", () => {
-      reject(signal.reason as Error);
-    });
-  });
-  const connecting = connect(servers, {
+  return connect(servers, {
+    ...fixedSession,
     sessionTimeoutMs: SESSION_TIMEOUT_MS,
     firstConnectTimeoutMs: timeoutMs,
     connectTimeoutMs: timeoutMs,
     auth: credentials.map((auth) => ({ scheme: "digest", auth })),
+    signal,
   });
-  try {
-    return await Promise.race([connecting, aborted]);
-  } catch (error) {
-    // Close a session that opens too late.
-    void connecting.then((client) => client.close()).catch(() => undefined);
-    throw error;
-  }
 }
 
 /** Reads a configuration: who votes, who observes, and where members listen for clients. */

@@ -4,8 +4,8 @@
  * would report such a loss as a problem.
  */
 import { setTimeout as sleep } from "node:timers/promises";
-import { connect } from "../../../src/client/index.ts";
 import type { EnsembleClient } from "../../../src/client/index.ts";
+import { connect } from "../../support/strict-client.ts";
 import { clusterTransport } from "./cluster-transport.ts";
 
 const PAUSE_MS = 5;

@@ -5,8 +5,8 @@
  * before the read began, and that no session expired.
  */
 import { setTimeout as sleep } from "node:timers/promises";
-import { connect } from "../../../src/client/index.ts";
 import type { ClientOptions, EnsembleClient } from "../../../src/client/index.ts";
+import { connect } from "../../support/strict-client.ts";
 import { clusterTransport } from "./cluster-transport.ts";
 
 const SESSIONS = 4;

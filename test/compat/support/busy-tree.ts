@@ -3,9 +3,9 @@
  * that a folder holds each transaction type. Each round writes below its own root, and changes a
  * few nodes of the previous round.
  */
-import { connect } from "../../../src/client/index.ts";
 import type { Acl, EnsembleClient } from "../../../src/client/index.ts";
 import { JuteWriter, OpCode, openAcl, writeCreateRequest } from "../../../src/wire/index.ts";
+import { connect } from "../../support/strict-client.ts";
 import { RawSession } from "./raw-session.ts";
 import { superUser } from "./tree-dump.ts";
 

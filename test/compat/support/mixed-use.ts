@@ -4,8 +4,8 @@
  * compared. The clients do not know which program a member runs.
  */
 import { expect } from "vitest";
-import { connect } from "../../../src/client/index.ts";
 import type { EnsembleClient } from "../../../src/client/index.ts";
+import { connect } from "../../support/strict-client.ts";
 import { RawSession } from "./raw-session.ts";
 import { expectSameDigests, untilLevel } from "./same-state.ts";
 import type { ServerGroup } from "./server-group.ts";

@@ -4,8 +4,8 @@
  * under test need {@link superUser}`.config` in their `zoo.cfg`.
  */
 import { createHash } from "node:crypto";
-import { connect } from "../../../src/client/index.ts";
 import type { EnsembleClient } from "../../../src/client/index.ts";
+import { connect } from "../../support/strict-client.ts";
 
 /** The super user's credentials, and the settings that they need in a `zoo.cfg`. */
 export const superUser = {

@@ -4,7 +4,7 @@
  * outcomes. It never asks for fewer voters than a majority of all servers.
  */
 import { setTimeout as sleep } from "node:timers/promises";
-import { EnsembleClient, ZkError } from "../../../src/client/index.ts";
+import { EnsembleClient, ZkError, fixedSession } from "../../../src/client/index.ts";
 import type { EnsembleConfig, MembershipChange } from "../../../src/client/index.ts";
 import type { ServerRole } from "../../../src/wire/index.ts";
 import { askAdmin } from "../../compat/support/admin-client.ts";
@@ -121,7 +121,7 @@ export class Administrator {
       sessionTimeoutMs: SESSION_TIMEOUT_MS,
       auth: [{ scheme: "digest", auth: user }],
     };
-    const client = new EnsembleClient(this.#options.connectString, options);
+    const client = new EnsembleClient(this.#options.connectString, { ...fixedSession, ...options });
     try {
       return await work(client);
     } catch (error) {

@@ -6,13 +6,14 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { randomInt, seededRandom } from "../../../src/base/index.ts";
 import type { Random } from "../../../src/base/index.ts";
-import { ZkError, connect } from "../../../src/client/index.ts";
+import { ZkError } from "../../../src/client/index.ts";
 import { zxidEpoch } from "../../../src/wire/index.ts";
 import { checkHistory } from "../../history/check-history.ts";
 import { acknowledgedWrites } from "../../history/operation.ts";
 import type { History } from "../../history/operation.ts";
 import { dumpTree, formatDump } from "../support/tree-dump.ts";
 import type { TreeDump } from "../support/tree-dump.ts";
+import { connect } from "../../support/strict-client.ts";
 import { chooseFault } from "./fault-table.ts";
 import { clientPort } from "./faulty-ensemble.ts";
 import type { FaultyEnsemble } from "./faulty-ensemble.ts";

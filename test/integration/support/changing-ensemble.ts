@@ -7,7 +7,6 @@ import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { fileURLToPath } from "node:url";
-import { connect } from "../../../src/client/index.ts";
 import type {
   EnsembleClient,
   EnsembleConfig,
@@ -19,6 +18,7 @@ import type { ZooCfg } from "../../compat/support/member-layout.ts";
 import { findFreePorts } from "../../compat/support/ports.ts";
 import { startServerProcess, waitUntilServing } from "../../compat/support/server-process.ts";
 import type { ServerProcess } from "../../compat/support/server-process.ts";
+import { connect } from "../../support/strict-client.ts";
 import { eventually } from "./test-ensemble.ts";
 
 const entryPoint = fileURLToPath(new URL("../../../src/main/ensemble.ts", import.meta.url));

@@ -8,7 +8,6 @@ import { rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { fileURLToPath } from "node:url";
-import { connect } from "../../../src/client/index.ts";
 import type { EnsembleClient } from "../../../src/client/index.ts";
 import {
   operatorDigest,
@@ -20,6 +19,7 @@ import { findFreePorts } from "../../compat/support/ports.ts";
 import { startServerProcess, waitUntilServing } from "../../compat/support/server-process.ts";
 import type { ServerProcess } from "../../compat/support/server-process.ts";
 import { askServerMode } from "../../compat/support/four-letter-word.ts";
+import { connect } from "../../support/strict-client.ts";
 import { eventually } from "./test-ensemble.ts";
 
 const entryPoint = fileURLToPath(new URL("../../../src/main/ensemble.ts", import.meta.url));

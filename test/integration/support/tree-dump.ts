@@ -2,8 +2,8 @@
  * Dumps the whole tree that one server shows to a client, to compare servers: one line for each
  * node, with its data and every field of its Stat. A sync makes the server catch up first.
  */
-import { connect } from "../../../src/client/index.ts";
 import type { ClientOptions, Stat } from "../../../src/client/index.ts";
+import { connect } from "../../support/strict-client.ts";
 
 /** A node as a client reads it. */
 export interface DumpedNode {

@@ -2,8 +2,8 @@
  * Several writers that work at the same time below one root, while a test does what it likes to the
  * servers. Each writer has its own session, on a server that its client chooses.
  */
-import { connect } from "../../../src/client/index.ts";
 import type { ClientOptions } from "../../../src/client/index.ts";
+import { connect } from "../../support/strict-client.ts";
 import { eventually } from "./test-ensemble.ts";
 import type { WriteRecord } from "./write-history.ts";
 import { Writer, makeNode } from "./writer.ts";

@@ -4,8 +4,9 @@
  * tree twice was applied twice.
  */
 import { setTimeout as sleep } from "node:timers/promises";
-import { ZkError, connect } from "../../../src/client/index.ts";
+import { ZkError } from "../../../src/client/index.ts";
 import type { ClientOptions, EnsembleClient, Stat } from "../../../src/client/index.ts";
+import { connect } from "../../support/strict-client.ts";
 import { multiCounter, multiPartner } from "./write-history.ts";
 import type { WriteRecord } from "./write-history.ts";
 

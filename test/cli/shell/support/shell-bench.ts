@@ -4,7 +4,7 @@ import { createContext, runCommand } from "../../../../src/cli/shell/run-command
 import type { ContextOptions } from "../../../../src/cli/shell/run-command.ts";
 import type { ShellContext } from "../../../../src/cli/shell/shell-command.ts";
 import { ShellSession } from "../../../../src/cli/shell/shell-session.ts";
-import { EnsembleClient } from "../../../../src/client/index.ts";
+import { EnsembleClient, fixedSession } from "../../../../src/client/index.ts";
 import {
   JuteReader,
   JuteWriter,
@@ -31,7 +31,7 @@ export async function bench(options: Partial<ContextOptions> = {}): Promise<Benc
   const timers = new FakeTimers();
   const transport = new FakeTransport();
   const session = new ShellSession(async (servers) => {
-    const client = new EnsembleClient(servers, { timers, transport });
+    const client = new EnsembleClient(servers, { ...fixedSession, timers, transport });
     await timers.advance(0);
     transport.last.accept();
     await timers.settle();
