@@ -9,7 +9,7 @@ import type {
   Transaction,
   TransactionResult,
 } from "../client/index.ts";
-import { hasCode, patiently } from "./patience.ts";
+import { hasCode, patiently, whileConnected } from "./patience.ts";
 
 type Check = Extract<TransactionResult, { type: "check" }>;
 
@@ -25,9 +25,15 @@ export class Hold implements AsyncDisposable {
   readonly #client: EnsembleClient;
   readonly #session: AbortSignal;
   readonly #ending = new AbortController();
+  readonly #remove: () => Promise<void>;
   #release: Promise<void> | null = null;
 
-  private constructor(client: EnsembleClient, { path, stat }: CreatedNode) {
+  private constructor(
+    client: EnsembleClient,
+    { path, stat }: CreatedNode,
+    remove: () => Promise<void>,
+  ) {
+    this.#remove = remove;
     this.#client = client;
     this.path = path;
     this.token = stat.czxid;
@@ -36,10 +42,18 @@ export class Hold implements AsyncDisposable {
     void this.#watchNode();
   }
 
-  /** Returns the hold of `node`; null unless the node's session is certain to live. */
-  static of(client: EnsembleClient, node: CreatedNode): Hold | null {
+  /**
+   * Returns the hold of `node`; null unless the node's session is certain to live.
+   *
+   * @param remove deletes the node at the release, and never rejects.
+   */
+  static of(
+    client: EnsembleClient,
+    node: CreatedNode,
+    remove = (): Promise<void> => deleteForSure(client, node.path),
+  ): Hold | null {
     const isCertain = Hold.isOfSession(client, node) && !client.sessionSignal.aborted;
-    return isCertain ? new Hold(client, node) : null;
+    return isCertain ? new Hold(client, node, remove) : null;
   }
 
   /** Whether `node` belongs to the client's present session. */
@@ -88,16 +102,7 @@ export class Hold implements AsyncDisposable {
 
   async #delete(): Promise<void> {
     this.#end(new ZkError("clientClosed", `The hold of '${this.path}' was released`));
-    const deleted = deleteForSure(this.#client, this.path);
-    if (this.#client.state !== "connected") return;
-    await new Promise<void>((resolve) => {
-      const forget = this.#client.onState(done);
-      void deleted.then(done);
-      function done(): void {
-        forget();
-        resolve();
-      }
-    });
+    await whileConnected(this.#client, this.#remove());
   }
 
   /** Ends the hold when somebody else deletes its node. */

@@ -6,7 +6,7 @@
 import { ZkError } from "../client/index.ts";
 import type { EnsembleClient, NodeData, RequestOptions, Stat } from "../client/index.ts";
 import { keepLooking } from "./keep-looking.ts";
-import { orNull, unlessAborted } from "./patience.ts";
+import { orNull, unlessAborted, whileConnected } from "./patience.ts";
 
 /** A caller that waits until the newest data is written. */
 interface Waiting {
@@ -80,8 +80,7 @@ export class KeptNode implements AsyncDisposable {
     this.#wanted = null;
     this.#settle(wasRemoved(this.path));
     this.#wake();
-    const isConnected = this.#client.state === "connected";
-    if (isConnected) await this.#keeping;
+    await whileConnected(this.#client, this.#keeping);
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -1,6 +1,6 @@
 /** How recipes go on when a server fails: they repeat what may succeed on another one. */
 import { ZkError } from "../client/index.ts";
-import type { EnsembleClient } from "../client/index.ts";
+import type { EnsembleClient, RequestOptions } from "../client/index.ts";
 
 /** Milliseconds between attempts that fail at once. */
 const PAUSE_MS = 100;
@@ -69,9 +69,7 @@ export function hasCode(error: unknown, ...codes: readonly ZkError["code"][]): b
 
 /** Whether `error` tells of the end of a session, and the client has or gets another one. */
 export function isRenewal(client: EnsembleClient, error: unknown): boolean {
-  // Only a client that does not renew its session keeps the id of the expired one.
-  const isFinal = client.state === "expired" && client.sessionId !== 0n;
-  return hasCode(error, "sessionExpired") && !isFinal;
+  return hasCode(error, "sessionExpired") && !client.hasEnded;
 }
 
 /**
@@ -103,4 +101,22 @@ export async function orNull<T>(
     if (hasCode(error, ...codes)) return null;
     throw error;
   }
+}
+
+/** Returns the options of a request that `signal` ends. */
+export function optionsOf(signal: AbortSignal | undefined): RequestOptions {
+  return signal === undefined ? {} : { signal };
+}
+
+/** Resolves when `work` has ended, or when the client has no server. `work` must not reject. */
+export async function whileConnected(client: EnsembleClient, work: Promise<void>): Promise<void> {
+  if (client.state !== "connected" || client.serverIsReadOnly) return;
+  await new Promise<void>((resolve) => {
+    const forget = client.onState(done);
+    void work.then(done);
+    function done(): void {
+      forget();
+      resolve();
+    }
+  });
 }

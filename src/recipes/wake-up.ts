@@ -1,35 +1,33 @@
 /**
- * Waits for a change. Being woken proves nothing, since the end of a session wakes all who wait:
- * read the state again afterwards.
+ * Waits for a change. Being woken proves nothing, since each new state of the session wakes all who
+ * wait: read the nodes again afterwards.
  */
-import type { EnsembleClient, Watcher } from "../client/index.ts";
+import type { EnsembleClient } from "../client/index.ts";
+import { inAnySession, unlessAborted } from "./patience.ts";
 
 /**
- * Resolves when the watch that `watchFor` sets has an event, when the session may have ended, or
- * when `watchFor` resolves with false, because there is nothing to wait for.
+ * Resolves when a watch that `watchFor` sets on one of `paths` has an event, when the session's
+ * state changes, or when `watchFor` resolves with false, because there is nothing to wait for.
+ * `watchFor` is repeated when it fails for want of a server or a session.
  *
- * @throws the signal's reason when it aborts, and errors of `watchFor`.
+ * @throws the signal's reason when it aborts, and other errors of `watchFor`.
  */
 export async function untilWoken(
   client: EnsembleClient,
-  path: string,
+  paths: readonly string[],
   signal: AbortSignal | undefined,
-  watchFor: (watch: Watcher) => Promise<boolean>,
+  watchFor: (wake: () => void) => Promise<boolean>,
 ): Promise<void> {
   let wake!: () => void;
   const woken = new Promise<void>((resolve) => {
     wake = resolve;
   });
-  const session = client.sessionSignal;
-  session.addEventListener("abort", wake);
-  signal?.addEventListener("abort", wake);
+  const forget = client.onState(wake);
   try {
-    const mustWait = !session.aborted && signal?.aborted !== true && (await watchFor(wake));
-    if (mustWait) await woken;
-    signal?.throwIfAborted();
+    const watching = inAnySession(client, signal, () => watchFor(wake));
+    if (await unlessAborted(signal, watching)) await unlessAborted(signal, woken);
   } finally {
-    session.removeEventListener("abort", wake);
-    signal?.removeEventListener("abort", wake);
-    client.removeWatcher(path, wake);
+    forget();
+    for (const path of paths) client.removeWatcher(path, wake);
   }
 }

@@ -49,7 +49,7 @@ test("watch() yields changes, merged, and says when to read again", async () => 
 
 test("an expired session is followed by a new one, which keeps the watches", async () => {
   const cable = new Cable();
-  const options = { sessionTimeoutMs: 1000, transport: cable };
+  const options = { sessionTimeoutMs: 3000, transport: cable };
   const client = await connect(ensemble.connectString(), options);
   const { sessionId, sessionSignal } = client;
   const states: string[] = [];
@@ -62,6 +62,7 @@ test("an expired session is followed by a new one, which keeps the watches", asy
   const refused = expect(client.setData("/kept", "late")).rejects.toMatchObject({
     outcomeUnknown: false,
   });
+  await admin.sync();
   await eventually("the session ends", async () => (await admin.exists("/short")) === null);
   expect(sessionSignal.aborted).toBe(true);
   await admin.setData("/kept", "new");

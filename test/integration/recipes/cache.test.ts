@@ -12,7 +12,7 @@ let reader: EnsembleClient;
 beforeAll(async () => {
   ensemble = await TestEnsemble.start(3);
   await ensemble.whenLed();
-  const options = { sessionTimeoutMs: 4000 };
+  const options = { sessionTimeoutMs: 10_000 };
   writer = await connect(ensemble.connectString(), options);
   reader = await connect(ensemble.connectString(), options);
 });
@@ -101,6 +101,7 @@ test("a cache never goes back while leaders are killed, and then equals the tree
     await ensemble.kill(leader);
     await ensemble.whenLed();
     await ensemble.startServer(leader);
+    await ensemble.whenServing();
   }
   await whenWritten(200);
   isWriting = false;

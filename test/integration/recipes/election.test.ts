@@ -13,7 +13,7 @@ let clients: EnsembleClient[];
 
 beforeAll(async () => {
   ensemble = await TestEnsemble.start(1);
-  const options = { sessionTimeoutMs: 2000 };
+  const options = { sessionTimeoutMs: 4000 };
   clients = await Promise.all(IDS.map(() => connect(ensemble.connectString(), options)));
 });
 
@@ -71,6 +71,10 @@ test("others learn who leads, and when the leader resigns or is deposed", async 
   const first = await one.lead();
   await until("one");
   const second = two.lead();
+  await eventually(
+    "two is a candidate",
+    async () => (await clients[0]!.exists("/watched"))?.numChildren === 2,
+  );
   await first.release();
   const hold = await second;
   await until("two");

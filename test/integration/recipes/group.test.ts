@@ -1,40 +1,12 @@
 /** Groups, services and partitioners while a session expires. */
-import { afterAll, beforeAll, expect, test } from "vitest";
-import { connect } from "../../../src/client/index.ts";
+import { expect, test } from "vitest";
 import type { EnsembleClient } from "../../../src/client/index.ts";
 import { Group, Partitioner, Services } from "../../../src/recipes/index.ts";
 import type { Member, ServiceInstance } from "../../../src/recipes/index.ts";
-import { TestEnsemble, eventually } from "../support/test-ensemble.ts";
+import { eventually } from "../support/test-ensemble.ts";
+import { twoClients } from "../support/two-clients.ts";
 
-const options = { sessionTimeoutMs: 2000 };
-
-let ensemble: TestEnsemble;
-/** Has all servers. */
-let steady: EnsembleClient;
-/** Has one server, and loses its session when that server is away. */
-let shaky: EnsembleClient;
-let onlyServer: number;
-
-beforeAll(async () => {
-  ensemble = await TestEnsemble.start(3);
-  onlyServer = (await ensemble.followers())[0]!;
-  steady = await connect(ensemble.connectString(), options);
-  shaky = await connect(ensemble.connectString([onlyServer]), options);
-});
-
-afterAll(async () => {
-  await Promise.all([steady, shaky].map((client) => client.close()));
-  await ensemble.dispose();
-});
-
-/** Runs `meanwhile` after the session of `shaky` has ended, while it cannot get another one. */
-async function loseSession(meanwhile: () => Promise<void>): Promise<void> {
-  await shaky.create("/session", "", { mode: "ephemeral" });
-  await ensemble.kill(onlyServer);
-  await eventually("the session has ended", async () => (await steady.exists("/session")) === null);
-  await meanwhile();
-  await ensemble.startServer(onlyServer);
-}
+const { steady, shaky, loseSession } = await twoClients();
 
 /** Ends where `source` throws the signal's reason. */
 async function* untilAborted<T>(source: AsyncIterable<T>, signal: AbortSignal): AsyncGenerator<T> {
@@ -67,6 +39,7 @@ test("members return with their newest data, but not once they have left", async
   let updated: Promise<void> | undefined;
   await loseSession(async () => {
     expect(textOf(await group.members())).toBe("a=1");
+    await eventually("the loss is seen", () => seen.at(-1) === "a=1");
     seen.length = 0;
     updated = returns.update("3");
     await leaves.remove();

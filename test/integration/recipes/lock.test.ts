@@ -1,6 +1,6 @@
 /** Locks of several clients while leaders die and sessions expire. */
 import { setTimeout as sleep } from "node:timers/promises";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { connect } from "../../../src/client/index.ts";
 import type { EnsembleClient } from "../../../src/client/index.ts";
 import { Lock } from "../../../src/recipes/index.ts";
@@ -15,7 +15,7 @@ let clients: EnsembleClient[];
 beforeAll(async () => {
   ensemble = await TestEnsemble.start(3);
   await ensemble.whenLed();
-  const options = { sessionTimeoutMs: 4000 };
+  const options = { sessionTimeoutMs: 10_000 };
   const all = Array.from({ length: CONTENDERS }, () => connect(ensemble.connectString(), options));
   clients = await Promise.all(all);
 });
@@ -48,6 +48,7 @@ test("one client at a time holds a lock while leaders are killed, and tokens gro
     await ensemble.kill(leader);
     await ensemble.whenLed();
     await ensemble.startServer(leader);
+    await ensemble.whenServing();
   }
   await contending;
   expect(tokens).toHaveLength(CONTENDERS * 20);
@@ -83,4 +84,17 @@ test("a holder learns that its node was deleted, and its transaction fails", asy
   const late = hold.transaction().setData("/made-with-lock", "late").commit();
   await expect(late).rejects.toMatchObject({ code: "noNode", failedIndex: 0 });
   await hold.release();
+});
+
+test("a hold ends while its follower answers but does not reach the leader", async () => {
+  const patient = await TestEnsemble.start(3, { syncLimit: 120 });
+  onTestFinished(() => patient.dispose());
+  const [follower] = await patient.followers();
+  await using client = await connect(patient.connectString([follower!]), {
+    sessionTimeoutMs: 3000,
+  });
+  const hold = await new Lock(client, "/cut-off").acquire();
+  await patient.pause(await patient.whenLed());
+  await sleep(3000);
+  expect(hold.isHeld).toBe(false);
 });

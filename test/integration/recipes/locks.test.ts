@@ -12,7 +12,7 @@ let clients: EnsembleClient[];
 
 beforeAll(async () => {
   ensemble = await TestEnsemble.start(1);
-  const options = { sessionTimeoutMs: 4000 };
+  const options = { sessionTimeoutMs: 10_000 };
   const all = Array.from({ length: 4 }, () => connect(ensemble.connectString(), options));
   clients = await Promise.all(all);
 });
@@ -34,6 +34,7 @@ for (const layout of ["curator", "kazoo"] as const satisfies LockLayoutName[]) {
     const order: string[] = [];
     const reading = [await a.read.acquire(), await b.read.acquire()];
     expect(await c.write.tryAcquire()).toBeNull();
+    await eventually("it has gone", async () => (await childCount(`/rw/${layout}`)) === 2);
     const note = (name: string) => async (hold: Hold) => {
       order.push(name);
       await sleep(10);
@@ -129,4 +130,23 @@ test("several locks are all or none, and one that is lost ends the hold", async 
   const late = hold.transaction().create("/all/late").commit();
   await expect(late).rejects.toMatchObject({ code: "noNode", failedIndex: 1 });
   await hold.release();
+});
+
+test("a lock refuses to share its path with another layout, which would not wait for it", async () => {
+  const [one, other] = clients as [EnsembleClient, EnsembleClient];
+  for (const [first, second] of [
+    ["curator", "kazoo"],
+    ["kazoo", "curator"],
+  ] as const) {
+    await using hold = await new Lock(one, `/mixed/${first}`, { layout: first }).acquire();
+    const refused = new Lock(other, `/mixed/${first}`, { layout: second }).acquire();
+    await expect(refused).rejects.toThrow(
+      `${hold.path.slice(-20)}' is of another recipe or layout`,
+    );
+  }
+});
+
+test("a lock refuses sequence numbers that have wrapped around", async () => {
+  await clients[0]!.create("/wrapped/lock--2147483648", "", { parents: "persistent" });
+  await expect(new Lock(clients[0]!, "/wrapped").acquire()).rejects.toThrow("used up");
 });

@@ -3,13 +3,14 @@
  * the layout "curator", a group is shared with Curator's `GroupMember`; with "kazoo", with kazoo's
  * `Party`; with "kazoo-shallow", with its `ShallowParty`.
  */
-import { ZkError, joinPath } from "../client/index.ts";
-import type { DataAndStat, EnsembleClient, NodeData, RequestOptions } from "../client/index.ts";
+import { ZkError, joinPath } from "../../client/index.ts";
+import type { DataAndStat, EnsembleClient, NodeData, RequestOptions } from "../../client/index.ts";
 import { groupLayouts } from "./group-layouts.ts";
 import type { GroupLayoutName } from "./group-layouts.ts";
-import { KeptNode } from "./kept-node.ts";
-import { inAnySession, orNull } from "./patience.ts";
-import { TreeCache } from "./tree-cache.ts";
+import { KeptNode } from "../kept-node.ts";
+import { catchUp, childrenOf } from "../nodes.ts";
+import { inAnySession, optionsOf, orNull } from "../patience.ts";
+import { TreeCache } from "../cache/tree-cache.ts";
 
 /** Options of a `Group`. */
 export interface GroupOptions {
@@ -43,7 +44,7 @@ export class Group {
    * @param data With the layout "kazoo", the data is the id.
    * @throws the signal's reason; nothing is left behind then.
    */
-  register(id: string, data?: NodeData, options: RequestOptions = {}): Promise<KeptNode> {
+  async register(id: string, data?: NodeData, options: RequestOptions = {}): Promise<KeptNode> {
     if (this.#layout === "kazoo" && data !== undefined) {
       const reason = 'members of the layout "kazoo" have no data but their id';
       throw ZkError.because("badArguments", "register in", { path: this.path, reason });
@@ -55,9 +56,10 @@ export class Group {
 
   /** Returns the present members, in the order of their ids. */
   async members({ signal }: RequestOptions = {}): Promise<Member[]> {
-    const options = signal && { signal };
+    const options = optionsOf(signal);
+    await catchUp(this.#client, signal);
     return inAnySession(this.#client, signal, async () => {
-      const names = await this.#names(options);
+      const names = await childrenOf(this.#client, this.path, options);
       const members = names.map(async (name) => {
         const path = joinPath(this.path, name);
         const found = await orNull(this.#client.getData(path, options), "noNode");
@@ -85,11 +87,6 @@ export class Group {
     } finally {
       cache.close();
     }
-  }
-
-  async #names(options: RequestOptions | undefined): Promise<string[]> {
-    const found = await orNull(this.#client.getChildren(this.path, options), "noNode");
-    return found?.children ?? [];
   }
 
   #membersOf(name: string, { data }: DataAndStat): Member[] {

@@ -1,10 +1,10 @@
 /** The instances of one service in memory, to pick one for each request without a server. */
-import { joinPath } from "../client/index.ts";
+import { joinPath } from "../../client/index.ts";
 import { chosenFor, hashOf } from "./choice.ts";
 import type { Candidate } from "./choice.ts";
 import { decodeInstance } from "./service-instance.ts";
 import type { ServiceInstance } from "./service-instance.ts";
-import type { TreeCache } from "./tree-cache.ts";
+import type { TreeCache } from "../cache/tree-cache.ts";
 
 /** How to pick an instance. */
 export interface PickOptions {
@@ -61,8 +61,8 @@ export class ServicePool implements Disposable {
 
   #catchUp(): void {
     const { path, revision } = this.#cache;
-    const names = this.#cache.getChildren(path);
     if (revision === this.#revision) return;
+    const names = this.#cache.getChildren(path);
     this.#revision = revision;
     this.#instances = inOrder(
       names.map((name) => decodeInstance(this.#cache.get(joinPath(path, name))?.data ?? null)),

@@ -1,7 +1,7 @@
 /** What all locks with a queue have in common: to wait for one's turn, to try, and to run work. */
 import { contend, tryToHold } from "./contend.ts";
 import type { AcquireOptions, Contest } from "./contend.ts";
-import type { Hold } from "./hold.ts";
+import type { Hold } from "../hold.ts";
 import { runWhileHeld } from "./run-while-held.ts";
 import type { HeldWork } from "./run-while-held.ts";
 

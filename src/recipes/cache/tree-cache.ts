@@ -3,12 +3,18 @@
  * the nodes that have changed, and the cache reads them again. Changes during the loss of a
  * connection have no events, so afterwards it reads everything again.
  */
-import { EventStream, ZkError, joinPath } from "../client/index.ts";
-import type { DataAndStat, EnsembleClient, RequestOptions, WatchEvent } from "../client/index.ts";
+import { EventStream, ZkError, joinPath } from "../../client/index.ts";
+import type {
+  DataAndStat,
+  EnsembleClient,
+  RequestOptions,
+  WatchEvent,
+} from "../../client/index.ts";
 import { CachedTree } from "./cached-tree.ts";
 import type { CacheChange, CachedNode } from "./cached-tree.ts";
-import { inAnySession, hasCode, orNull, pause, unlessAborted } from "./patience.ts";
-import { ReadBacklog } from "./read-backlog.ts";
+import { catchUp } from "../nodes.ts";
+import { inAnySession, hasCode, orNull, pause, unlessAborted } from "../patience.ts";
+import { ReadBacklog } from "../read-backlog.ts";
 
 const BYTES_MAX = 64 * 1024 * 1024;
 const CHECK_MS = 5000;
@@ -91,6 +97,7 @@ export class TreeCache implements Disposable {
 
   /** Grows with each change of the cache. */
   get revision(): number {
+    this.#throwIfFailed();
     return this.#revision;
   }
 
@@ -155,7 +162,7 @@ export class TreeCache implements Disposable {
   async refresh({ signal }: RequestOptions = {}): Promise<void> {
     const nowMs = performance.now();
     // The events of earlier writes come before the answer.
-    await inAnySession(this.#client, signal, () => this.#client.sync(this.path));
+    await catchUp(this.#client, signal);
     await unlessAborted(signal, this.#backlog.settled());
     this.#throwIfFailed();
     if (!this.#ending.signal.aborted) this.#certainMs = Math.max(this.#certainMs, nowMs);

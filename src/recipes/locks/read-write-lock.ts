@@ -2,7 +2,7 @@
  * A lock for many readers or one writer. With the layout "curator", it is shared with Curator's
  * `InterProcessReadWriteLock`; with "kazoo", with kazoo's `ReadLock` and `WriteLock`.
  */
-import type { EnsembleClient } from "../client/index.ts";
+import type { EnsembleClient } from "../../client/index.ts";
 import { readLayouts, writeLayouts } from "./lock-layouts.ts";
 import type { LockOptions } from "./lock.ts";
 import { QueuedLock } from "./queued-lock.ts";

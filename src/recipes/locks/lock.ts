@@ -3,7 +3,7 @@
  * `InterProcessMutex`; with "kazoo", with kazoo's
  * `Lock`. The two do not see each other's nodes, so all who use a path must use one layout.
  */
-import type { EnsembleClient } from "../client/index.ts";
+import type { EnsembleClient } from "../../client/index.ts";
 import { lockLayouts } from "./lock-layouts.ts";
 import type { LockLayoutName } from "./lock-layouts.ts";
 import { QueuedLock } from "./queued-lock.ts";

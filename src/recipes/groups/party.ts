@@ -2,9 +2,9 @@
  * Who takes part in a partitioner, and since when. A turn is the time in which the members stay the
  * same; its signal aborts when it ends.
  */
-import type { EnsembleClient } from "../client/index.ts";
-import { keepLooking } from "./keep-looking.ts";
-import { pause } from "./patience.ts";
+import type { EnsembleClient } from "../../client/index.ts";
+import { keepLooking } from "../keep-looking.ts";
+import { pause } from "../patience.ts";
 
 /** The members of a partitioner. */
 export class Party {

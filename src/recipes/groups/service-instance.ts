@@ -1,5 +1,5 @@
 /** The instances of services as Curator's discovery writes them: one JSON object each. */
-import type { NodeData } from "../client/index.ts";
+import type { NodeData } from "../../client/index.ts";
 
 /** What a program tells of itself when it registers. */
 export interface NewServiceInstance {

@@ -2,17 +2,18 @@
  * Elects one leader among the candidates. Shares its nodes with Curator's `LeaderLatch`, or with
  * Curator's `LeaderSelector` or kazoo's `Election`, whose candidates contend for a lock.
  */
-import { joinPath } from "../client/index.ts";
-import type { EnsembleClient } from "../client/index.ts";
-import { childrenOf, contend, isThere, optionsOf } from "./contend.ts";
+import { joinPath } from "../../client/index.ts";
+import type { EnsembleClient } from "../../client/index.ts";
+import { contend } from "./contend.ts";
 import type { AcquireOptions, Contest } from "./contend.ts";
-import type { Hold } from "./hold.ts";
+import type { Hold } from "../hold.ts";
 import { inOrder, latchLayout, lockLayouts } from "./lock-layouts.ts";
 import type { Layout } from "./lock-layouts.ts";
-import { hasCode, inAnySession } from "./patience.ts";
+import { catchUp, childrenOf, isThere } from "../nodes.ts";
+import { hasCode, inAnySession, optionsOf } from "../patience.ts";
 import { runWhileHeld } from "./run-while-held.ts";
 import type { HeldWork } from "./run-while-held.ts";
-import { untilWoken } from "./wake-up.ts";
+import { untilWoken } from "../wake-up.ts";
 
 /** Whose elections to take part in. */
 export type ElectionLayoutName = "leaderLatch" | "leaderSelector" | "kazoo";
@@ -80,9 +81,7 @@ export class Election {
 
   /** Returns who leads at the moment; null when there is no candidate. */
   async leader({ signal }: AcquireOptions = {}): Promise<Candidate | null> {
-    const { client, path } = this.#contest;
-    // The server may not have heard yet of the latest leader.
-    await inAnySession(client, signal, () => client.sync(path, optionsOf(signal)));
+    await catchUp(this.#contest.client, signal);
     const first = await this.#first(signal);
     return first && { id: first.id, token: first.token };
   }
@@ -98,14 +97,13 @@ export class Election {
     void,
     undefined
   > {
-    const { client } = this.#contest;
     let last: bigint | null | undefined;
     for (;;) {
       const first = await this.#first(signal);
       const token = first?.token ?? null;
       if (token !== last) yield first && { id: first.id, token: first.token };
       last = token;
-      await inAnySession(client, signal, () => this.#untilChange(first?.path, signal));
+      await this.#untilChange(first?.path, signal);
     }
   }
 
@@ -130,9 +128,9 @@ export class Election {
   #untilChange(leader: string | undefined, signal: AbortSignal | undefined): Promise<void> {
     const { client, path, layout } = this.#contest;
     if (leader !== undefined) {
-      return untilWoken(client, leader, signal, (watch) => isThere(client, leader, watch));
+      return untilWoken(client, [leader], signal, (watch) => isThere(client, leader, watch));
     }
-    return untilWoken(client, path, signal, async (watch) => {
+    return untilWoken(client, [path], signal, async (watch) => {
       if ((await client.exists(path, { watch })) === null) return true;
       return inOrder(layout, await childrenOf(client, path, { watch })).length === 0;
     });

@@ -2,7 +2,7 @@
  * The nodes of contenders as Curator and kazoo write them: their names, their order, and who has to
  * wait for whom. Both sort by the number that the server appended, as text.
  */
-import type { CreateOptions } from "../client/index.ts";
+import type { CreateOptions } from "../../client/index.ts";
 
 /** How the contenders of one kind take part. */
 export interface Layout {
@@ -10,8 +10,8 @@ export interface Layout {
   readonly parents: NonNullable<CreateOptions["parents"]>;
   /** Returns the name of a new contender: its mark, which no other name has, and the rest. */
   readonly newName: () => { readonly mark: string; readonly name: string };
-  /** Returns the place of a node in the queue, as text that can be compared. */
-  readonly orderOf: (child: string) => string;
+  /** Matches the names of all contenders that keep the rules of this layout. */
+  readonly names: RegExp;
   /** Whether contenders of this kind wait for `child` if it is before them. */
   readonly yieldsTo: (child: string) => boolean;
 }
@@ -19,16 +19,21 @@ export interface Layout {
 /** Whose nodes a recipe shares. */
 export type LockLayoutName = "curator" | "kazoo";
 
+const READ_OR_WRITE = "__(?:READ|WRIT)__";
+const SEQUENCE = /\d{10}$/u;
+/** The highest sequence number, and the negative ones that follow it. */
+const USED_UP = /(?:2147483647|[-_]-\d{9,10})$/u;
+
 /** One holder at a time. */
 export const lockLayouts: Readonly<Record<LockLayoutName, Layout>> = {
   curator: curatorLayout("lock-"),
-  kazoo: kazooLayout("__lock__", /__lock__-?\d{10}$/u),
+  kazoo: kazooLayout("__lock__", /__r?lock__-?\d{10}$/u),
 };
 
 /** Readers wait for writers alone. */
 export const readLayouts: Readonly<Record<LockLayoutName, Layout>> = {
   curator: {
-    ...curatorLayout("__READ__", ["__READ__", "__WRIT__"]),
+    ...curatorLayout("__READ__", READ_OR_WRITE),
     yieldsTo: (child) => child.includes("__WRIT__"),
   },
   kazoo: kazooLayout("__rlock__", /__lock__-?\d{10}$/u),
@@ -36,12 +41,22 @@ export const readLayouts: Readonly<Record<LockLayoutName, Layout>> = {
 
 /** Writers wait for everybody. */
 export const writeLayouts: Readonly<Record<LockLayoutName, Layout>> = {
-  curator: curatorLayout("__WRIT__", ["__READ__", "__WRIT__"]),
-  kazoo: kazooLayout("__lock__", /__r?lock__-?\d{10}$/u),
+  curator: curatorLayout("__WRIT__", READ_OR_WRITE),
+  kazoo: lockLayouts.kazoo,
 };
 
 /** The nodes of Curator's `LeaderLatch`. */
 export const latchLayout: Layout = curatorLayout("latch-");
+
+/** Returns why these contenders would not agree on whose turn it is; null if they do. */
+export function layoutProblem(layout: Layout, children: readonly string[]): string | null {
+  if (children.some((child) => USED_UP.test(child))) {
+    return "its sequence numbers are used up; delete the node while nobody uses it";
+  }
+  const foreign = children.find((child) => SEQUENCE.test(child) && !layout.names.test(child));
+  if (foreign === undefined) return null;
+  return `'${foreign}' is of another recipe or layout; all clients of a path must use the same`;
+}
 
 /** Returns the last contender before `own` that it has to wait for; null if it has its turn. */
 export function predecessor(
@@ -49,25 +64,25 @@ export function predecessor(
   own: string,
   children: readonly string[],
 ): string | null {
-  const place = layout.orderOf(own);
-  const before = children.filter((child) => layout.orderOf(child) < place);
+  const place = orderOf(own);
+  const before = children.filter((child) => orderOf(child) < place);
   return inOrder(layout, before).at(-1) ?? null;
 }
 
 /** Returns those whom contenders of this kind wait for, in their order. */
-export function inOrder({ orderOf, yieldsTo }: Layout, children: readonly string[]): string[] {
+export function inOrder({ yieldsTo }: Layout, children: readonly string[]): string[] {
   return children
     .filter((child) => yieldsTo(child))
     .toSorted((one, other) => (orderOf(one) < orderOf(other) ? -1 : 1));
 }
 
-/** For Curator every child counts, whoever made it. `words` precede the number in names. */
-function curatorLayout(name: string, words: readonly string[] = [name]): Layout {
+/** `words` is a pattern for what precedes the number in names. */
+function curatorLayout(name: string, words = name): Layout {
   return {
     parents: "container",
     newName: () => ({ mark: `_c_${crypto.randomUUID()}-`, name }),
-    orderOf: (child) => words.reduce(afterLast, child),
-    yieldsTo: () => true,
+    names: new RegExp(words + SEQUENCE.source, "u"),
+    yieldsTo: (child) => SEQUENCE.test(child),
   };
 }
 
@@ -76,13 +91,12 @@ function kazooLayout(name: string, others: RegExp): Layout {
   return {
     parents: "persistent",
     newName: () => ({ mark: crypto.randomUUID().replaceAll("-", ""), name }),
-    orderOf: (child) => /-?\d{10}$/u.exec(child)?.[0] ?? "",
+    names: /__r?lock__\d{10}$/u,
     yieldsTo: (child) => others.test(child),
   };
 }
 
-/** Returns what follows the last `word`; all of `text` when the word is missing. */
-function afterLast(text: string, word: string): string {
-  const at = text.lastIndexOf(word);
-  return at < 0 ? text : text.slice(at + word.length);
+/** Returns the place of a contender in the queue, as text that can be compared. */
+function orderOf(child: string): string {
+  return child.slice(-10);
 }

@@ -1,5 +1,5 @@
 /** Runs work that needs a hold. */
-import type { Hold } from "./hold.ts";
+import type { Hold } from "../hold.ts";
 
 /** Work that needs a hold: it should stop when the hold's `signal` aborts. */
 export type HeldWork<T, Held = Hold> = (hold: Held) => Promise<T> | T;

@@ -3,18 +3,18 @@
  * the lock waits for a free permit, takes it, and releases the lock. Shared with Curator's
  * `InterProcessSemaphoreV2`, or with kazoo's `Semaphore`.
  */
-import { MultiError, ZkError, deleteForSure, joinPath } from "../client/index.ts";
-import type { CreatedNode, EnsembleClient } from "../client/index.ts";
-import { childrenOf, optionsOf } from "./contend.ts";
+import { MultiError, ZkError, deleteForSure, joinPath } from "../../client/index.ts";
+import type { CreatedNode, EnsembleClient } from "../../client/index.ts";
 import type { AcquireOptions } from "./contend.ts";
-import { Hold } from "./hold.ts";
+import { Hold } from "../hold.ts";
 import { Lock } from "./lock.ts";
 import type { LockLayoutName } from "./lock-layouts.ts";
 import type { LockOptions } from "./lock.ts";
-import { hasCode, inAnySession, isRenewal, patiently, pause } from "./patience.ts";
+import { catchUp, childrenOf } from "../nodes.ts";
+import { hasCode, inAnySession, optionsOf, pause } from "../patience.ts";
 import { runWhileHeld } from "./run-while-held.ts";
 import type { HeldWork } from "./run-while-held.ts";
-import { untilWoken } from "./wake-up.ts";
+import { untilWoken } from "../wake-up.ts";
 
 /** The nodes of a semaphore. */
 interface Layout {
@@ -75,7 +75,7 @@ export class Semaphore {
       const turn = await this.#turns.acquire(options);
       try {
         await this.#untilFree(turn, signal);
-        const permit = await this.#take(turn, signal);
+        const permit = turn.isHeld ? await this.#take(turn, signal) : null;
         if (permit !== null) return permit;
       } finally {
         void turn.release();
@@ -90,6 +90,7 @@ export class Semaphore {
   async tryAcquire(options: AcquireOptions = {}): Promise<Hold | null> {
     const { signal } = options;
     await this.#prepare(signal);
+    await catchUp(this.#client, signal);
     while (await this.#isFree(signal)) {
       const turn = await this.#turns.tryAcquire(options);
       if (turn === null) {
@@ -144,13 +145,11 @@ export class Semaphore {
   async #untilFree(turn: Hold, signal: AbortSignal | undefined): Promise<void> {
     let isFree = false;
     while (turn.isHeld && !isFree) {
-      await inAnySession(this.#client, signal, () =>
-        untilWoken(this.#client, this.#permits, signal, async (watch) => {
-          const taken = await childrenOf(this.#client, this.#permits, { watch });
-          isFree = taken.length < this.#limit;
-          return !isFree && turn.isHeld;
-        }),
-      );
+      await untilWoken(this.#client, [this.#permits], signal, async (watch) => {
+        const taken = await childrenOf(this.#client, this.#permits, { watch });
+        isFree = taken.length < this.#limit;
+        return !isFree && turn.isHeld;
+      });
     }
   }
 
@@ -160,7 +159,7 @@ export class Semaphore {
     const path = joinPath(this.#permits, name);
     let permit: Hold | null = null;
     try {
-      const node = await patiently(signal, () => this.#create(turn, path, signal));
+      const node = await inAnySession(this.#client, signal, () => this.#create(turn, path, signal));
       const list = (): Promise<readonly string[]> =>
         childrenOf(this.#client, this.#permits, optionsOf(signal));
       const taken = await inAnySession(this.#client, signal, list);
@@ -194,7 +193,6 @@ export class Semaphore {
         await this.#makeFolder(signal);
         return this.#create(turn, path, signal);
       }
-      if (isRenewal(this.#client, error)) return null;
       throw error;
     }
   }

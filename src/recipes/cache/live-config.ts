@@ -2,10 +2,10 @@
  * Configuration in one node, parsed and checked. A value that does not pass is reported, and the
  * program keeps the one that it has.
  */
-import { EventStream, ZkError } from "../client/index.ts";
-import type { EnsembleClient, RequestOptions } from "../client/index.ts";
-import { keepLooking } from "./keep-looking.ts";
-import { orNull, unlessAborted } from "./patience.ts";
+import { EventStream, ZkError } from "../../client/index.ts";
+import type { EnsembleClient, RequestOptions } from "../../client/index.ts";
+import { keepLooking } from "../keep-looking.ts";
+import { orNull, unlessAborted } from "../patience.ts";
 
 /** Options of `LiveConfig.open`. */
 export interface LiveConfigOptions<T> extends RequestOptions {

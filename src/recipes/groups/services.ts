@@ -2,14 +2,15 @@
  * Service discovery: programs register under the name of a service, and others find them. The nodes
  * are those of Curator's `ServiceDiscovery`, so both find each other's instances.
  */
-import { joinPath } from "../client/index.ts";
-import type { EnsembleClient, RequestOptions } from "../client/index.ts";
-import { KeptNode } from "./kept-node.ts";
-import { inAnySession, orNull } from "./patience.ts";
+import { joinPath } from "../../client/index.ts";
+import type { EnsembleClient, RequestOptions } from "../../client/index.ts";
+import { KeptNode } from "../kept-node.ts";
+import { catchUp, childrenOf } from "../nodes.ts";
+import { inAnySession, optionsOf, orNull } from "../patience.ts";
 import { decodeInstance, encodeInstance } from "./service-instance.ts";
 import type { NewServiceInstance, ServiceInstance } from "./service-instance.ts";
 import { ServicePool, inOrder } from "./service-pool.ts";
-import { TreeCache } from "./tree-cache.ts";
+import { TreeCache } from "../cache/tree-cache.ts";
 
 /** A registered instance. */
 export class ServiceRegistration implements AsyncDisposable {
@@ -82,7 +83,7 @@ export class Services {
     const path = joinPath(this.path, name);
     const ids = await this.#childrenOf(path, signal);
     const reading = ids.map(async (id) => {
-      const read = () => this.#client.getData(joinPath(path, id), signal && { signal });
+      const read = () => this.#client.getData(joinPath(path, id), optionsOf(signal));
       const found = await inAnySession(this.#client, signal, () => orNull(read(), "noNode"));
       return decodeInstance(found?.data ?? null);
     });
@@ -99,8 +100,12 @@ export class Services {
     options: RequestOptions = {},
   ): AsyncGenerator<readonly ServiceInstance[], void, undefined> {
     const cache = await TreeCache.open(this.#client, joinPath(this.path, name), options);
-    using pool = new ServicePool(cache);
-    yield* cache.snapshots(() => pool.instances, options);
+    const pool = new ServicePool(cache);
+    try {
+      yield* cache.snapshots(() => pool.instances, options);
+    } finally {
+      pool.close();
+    }
   }
 
   /**
@@ -113,8 +118,9 @@ export class Services {
   }
 
   async #childrenOf(path: string, signal: AbortSignal | undefined): Promise<string[]> {
-    const read = () => this.#client.getChildren(path, signal && { signal });
-    const found = await inAnySession(this.#client, signal, () => orNull(read(), "noNode"));
-    return found?.children ?? [];
+    await catchUp(this.#client, signal);
+    return inAnySession(this.#client, signal, () =>
+      childrenOf(this.#client, path, optionsOf(signal)),
+    );
   }
 }

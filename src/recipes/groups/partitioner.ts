@@ -3,12 +3,12 @@
  * Each item has a lock, which its holder keeps until it has finished with it, so no two programs
  * ever have one item. Shared with kazoo's `SetPartitioner`: same nodes, same division.
  */
-import { joinPath } from "../client/index.ts";
-import type { EnsembleClient, RequestOptions } from "../client/index.ts";
-import type { Hold } from "./hold.ts";
-import { KeptNode } from "./kept-node.ts";
-import { Lock } from "./lock.ts";
-import { inAnySession, orNull } from "./patience.ts";
+import { joinPath } from "../../client/index.ts";
+import type { EnsembleClient, RequestOptions } from "../../client/index.ts";
+import type { Hold } from "../hold.ts";
+import { KeptNode } from "../kept-node.ts";
+import { Lock } from "../locks/lock.ts";
+import { ensureNode } from "../nodes.ts";
 import { Party } from "./party.ts";
 
 /** How long the members must stay the same before the items are divided. */
@@ -62,8 +62,8 @@ export class Partitioner {
    */
   async *shares({ signal }: RequestOptions = {}): AsyncGenerator<Share, void, undefined> {
     const partyPath = joinPath(this.#path, "party");
-    await this.#createFolder(partyPath, signal);
-    await this.#createFolder(joinPath(this.#path, "locks"), signal);
+    // Kazoo does not expect the folder to vanish.
+    await ensureNode(this.#client, partyPath, signal);
     const name = `${crypto.randomUUID().replaceAll("-", "")}-${this.#id}`;
     const member = await KeptNode.create(
       this.#client,
@@ -105,7 +105,6 @@ export class Partitioner {
     const missing = items.filter((item) => !holds.has(item));
     const attempts = missing.map(async (item) => {
       const path = joinPath(joinPath(this.#path, "locks"), item);
-      await this.#createFolder(path, turn);
       const hold = await new Lock(this.#client, path, { layout: "kazoo" }).acquire({
         signal: turn,
       });
@@ -117,14 +116,6 @@ export class Partitioner {
       if (attempt.status === "rejected" && !turn.aborted) throw attempt.reason as unknown;
     }
     return !turn.aborted;
-  }
-
-  /** Creates a node that stays: kazoo does not expect the folders to vanish. */
-  async #createFolder(path: string, signal: AbortSignal | undefined): Promise<void> {
-    const options = { parents: "persistent", ...(signal && { signal }) } as const;
-    await inAnySession(this.#client, signal, () =>
-      orNull(this.#client.create(path, "", options), "nodeExists"),
-    );
   }
 }
 

@@ -2,10 +2,10 @@
  * Several locks at once, all or none. Every client takes them in the order of their paths, so that
  * no two clients wait for each other.
  */
-import { ZkError } from "../client/index.ts";
-import type { EnsembleClient, Transaction, TransactionResult } from "../client/index.ts";
+import { ZkError } from "../../client/index.ts";
+import type { EnsembleClient, Transaction, TransactionResult } from "../../client/index.ts";
 import type { AcquireOptions } from "./contend.ts";
-import type { Hold } from "./hold.ts";
+import type { Hold } from "../hold.ts";
 import { Lock } from "./lock.ts";
 import type { LockOptions } from "./lock.ts";
 import { runWhileHeld } from "./run-while-held.ts";

@@ -2,20 +2,14 @@
  * Contests for a hold. Each contender has an ephemeral sequential node, and waits for one of the
  * nodes before its own. Nothing is left behind by a contender that gives up.
  */
-import { joinPath, createMarked, deleteForSure } from "../client/index.ts";
-import type {
-  CreatedNode,
-  EnsembleClient,
-  NodeData,
-  ReadOptions,
-  RequestOptions,
-  Watcher,
-} from "../client/index.ts";
-import { Hold } from "./hold.ts";
-import { predecessor } from "./lock-layouts.ts";
+import { ZkError, joinPath, createMarked, deleteForSure } from "../../client/index.ts";
+import type { CreatedNode, EnsembleClient, NodeData } from "../../client/index.ts";
+import { Hold } from "../hold.ts";
+import { layoutProblem, predecessor } from "./lock-layouts.ts";
 import type { Layout } from "./lock-layouts.ts";
-import { hasCode, inAnySession, isRenewal, patiently } from "./patience.ts";
-import { untilWoken } from "./wake-up.ts";
+import { childrenOf, isThere } from "../nodes.ts";
+import { inAnySession, isRenewal, optionsOf, patiently, pause } from "../patience.ts";
+import { untilWoken } from "../wake-up.ts";
 
 /** Where and how to contend. */
 export interface Contest {
@@ -62,6 +56,8 @@ async function enter(
   signal: AbortSignal | undefined,
   mayWait: boolean,
 ): Promise<Hold | "lost" | "taken"> {
+  // The first use of the signal begins to confirm the session, which must precede the node.
+  if (contest.client.sessionSignal.aborted) await pause(signal);
   const node = await createContender(contest, signal);
   if (node === null) return "lost";
   let outcome: Hold | "lost" | "taken" = "lost";
@@ -102,51 +98,18 @@ async function untilTurn(
     const list = (): Promise<readonly string[]> => childrenOf(client, path, optionsOf(signal));
     const children = await inAnySession(client, signal, list);
     if (!children.includes(own) || !Hold.isOfSession(client, node)) return "lost";
+    const reason = layoutProblem(layout, children);
+    if (reason !== null) throw ZkError.because("badArguments", "contend for", { path, reason });
     const before = predecessor(layout, own, children);
     if (before === null) {
       const hold = Hold.of(client, node);
       if (hold !== null) return hold;
+      await pause(signal);
     } else if (mayWait) {
       const other = joinPath(path, before);
-      await patiently(signal, () =>
-        untilWoken(client, other, signal, (watch) => isThere(client, other, watch)),
-      );
+      await untilWoken(client, [other], signal, (watch) => isThere(client, other, watch));
     } else {
       return "taken";
     }
   }
-}
-
-/** Returns the names of a node's children; none when there is no node. */
-export async function childrenOf(
-  client: EnsembleClient,
-  path: string,
-  options: ReadOptions,
-): Promise<readonly string[]> {
-  try {
-    return (await client.getChildren(path, options)).children;
-  } catch (error) {
-    if (hasCode(error, "noNode")) return [];
-    throw error;
-  }
-}
-
-/** Sets a watch unless the node is gone. `exists` would leave a watch on a node that is gone. */
-export async function isThere(
-  client: EnsembleClient,
-  path: string,
-  watch: Watcher,
-): Promise<boolean> {
-  try {
-    await client.getData(path, { watch });
-    return true;
-  } catch (error) {
-    if (hasCode(error, "noNode") || isRenewal(client, error)) return false;
-    throw error;
-  }
-}
-
-/** Returns the options of a request that `signal` ends. */
-export function optionsOf(signal: AbortSignal | undefined): RequestOptions {
-  return signal === undefined ? {} : { signal };
 }

@@ -1,0 +1,43 @@
+/**
+ * A barrier holds clients back while its node exists. It is shared with Curator's
+ * `DistributedBarrier` and kazoo's `Barrier`.
+ */
+import type { EnsembleClient, RequestOptions } from "../client/index.ts";
+import { keepLooking } from "./keep-looking.ts";
+import { catchUp, ensureNode } from "./nodes.ts";
+import { inAnySession, optionsOf, orNull } from "./patience.ts";
+
+/** A barrier. It belongs to no session: it stays until any client removes it. */
+export class Barrier {
+  readonly path: string;
+  readonly #client: EnsembleClient;
+
+  constructor(client: EnsembleClient, path: string) {
+    this.#client = client;
+    this.path = path;
+  }
+
+  /** Sets the barrier, unless it is set. */
+  set({ signal }: RequestOptions = {}): Promise<void> {
+    return ensureNode(this.#client, this.path, signal);
+  }
+
+  /** Removes the barrier, if it is set. */
+  async remove({ signal }: RequestOptions = {}): Promise<void> {
+    await inAnySession(this.#client, signal, () =>
+      orNull(this.#client.delete(this.path, -1, optionsOf(signal)), "noNode"),
+    );
+  }
+
+  /** Resolves when the barrier is not set, or has been removed, even if it was set again since. */
+  async wait({ signal }: RequestOptions = {}): Promise<void> {
+    await catchUp(this.#client, signal);
+    let awaited: bigint | undefined;
+    await keepLooking(this.#client, this.path, signal, async (watch) => {
+      const options = { watch, ...optionsOf(signal) };
+      const found = await orNull(this.#client.getData(this.path, options), "noNode");
+      awaited ??= found?.stat.czxid;
+      return found !== null && found.stat.czxid === awaited;
+    });
+  }
+}

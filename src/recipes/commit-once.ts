@@ -1,0 +1,61 @@
+/**
+ * Transactions that are carried out once, even if replies are lost. Their first operation changes
+ * an ephemeral node that nobody else uses, and cannot succeed twice. So a transaction can be
+ * repeated, and the failure of that operation proves that an earlier attempt succeeded.
+ */
+import { MultiError, ZkError, deleteForSure, joinPath } from "../client/index.ts";
+import type { EnsembleClient, TransactionOp } from "../client/index.ts";
+import { hasCode, inAnySession, optionsOf } from "./patience.ts";
+
+/**
+ * Commits `ops`, whose first operation fails with `nodeExists` or `badVersion` when it is repeated.
+ *
+ * @throws ZkError `sessionExpired` with `outcomeUnknown` when both a reply and the session were
+ *     lost; MultiError when nothing was changed; the signal's reason.
+ */
+export async function commitOnce(
+  client: EnsembleClient,
+  ops: readonly TransactionOp[],
+  signal: AbortSignal | undefined,
+): Promise<void> {
+  /** The session in which a reply was lost. */
+  let doubted: bigint | null = null;
+  const isKnown = await inAnySession(client, signal, async () => {
+    // Without a session, the one that sends the transaction would be unknown.
+    if (client.sessionId === 0n) await client.sync("/", optionsOf(signal));
+    const { sessionId } = client;
+    if (doubted !== null && doubted !== sessionId) return false;
+    try {
+      await client.multi(ops, optionsOf(signal));
+    } catch (error) {
+      if (error instanceof ZkError && error.outcomeUnknown) doubted = sessionId;
+      if (doubted !== null && hasCode(error, "sessionExpired")) return false;
+      const isFirst = error instanceof MultiError && error.failedIndex === 0;
+      if (!isFirst || !hasCode(error, "nodeExists", "badVersion")) throw error;
+    }
+    return true;
+  });
+  if (isKnown) return;
+  const reason = "the reply was lost, and the session ended before the outcome was known";
+  const path = ops[1]?.path;
+  throw ZkError.because("sessionExpired", "change", { path, reason, outcomeUnknown: true });
+}
+
+/** Commits `op` as `commitOnce` does. A receipt exists in `folder` for a moment. */
+export async function commitWithReceipt(
+  client: EnsembleClient,
+  folder: string,
+  op: TransactionOp,
+  signal: AbortSignal | undefined,
+): Promise<void> {
+  const path = joinPath(folder, `receipt-${crypto.randomUUID()}`);
+  let mayExist = true;
+  try {
+    await commitOnce(client, [{ type: "create", path, mode: "ephemeral" }, op], signal);
+  } catch (error) {
+    mayExist = !(error instanceof MultiError);
+    throw error;
+  } finally {
+    if (mayExist) void deleteForSure(client, path);
+  }
+}

@@ -1,0 +1,115 @@
+/** A whole number that many clients change. Each change counts once, even if its reply is lost. */
+import { ZkError } from "../client/index.ts";
+import type { EnsembleClient, RequestOptions } from "../client/index.ts";
+import { commitWithReceipt } from "./commit-once.ts";
+import { catchUp, ensureNode } from "./nodes.ts";
+import { hasCode, inAnySession, optionsOf, orNull, pause } from "./patience.ts";
+
+/**
+ * How the number is stored. "int64": as by Curator's `DistributedAtomicLong`. "int32": as by its
+ * `SharedCount` and `DistributedAtomicInteger`. "text": as by kazoo's `Counter`.
+ */
+export type CounterFormat = "int64" | "int32" | "text";
+
+/** Options of a `Counter`. */
+export interface CounterOptions {
+  /** @default "int64" */
+  readonly format?: CounterFormat;
+}
+
+const BYTES = { int64: 8, int32: 4 } as const;
+/** The longest pause after another client was faster. */
+const BACKOFF_MS_MAX = 100;
+
+/** A counter. A node that is missing or empty stands for 0. */
+export class Counter {
+  readonly path: string;
+  readonly #client: EnsembleClient;
+  readonly #format: CounterFormat;
+
+  constructor(client: EnsembleClient, path: string, options: CounterOptions = {}) {
+    this.#client = client;
+    this.path = path;
+    this.#format = options.format ?? "int64";
+  }
+
+  /**
+   * Returns the value, with all changes that were finished before the call.
+   *
+   * @throws ZkError `marshallingError` when the node has no number of this format.
+   */
+  async get({ signal }: RequestOptions = {}): Promise<bigint> {
+    await catchUp(this.#client, signal);
+    return (await this.#read(signal))?.value ?? 0n;
+  }
+
+  /** Adds `amount`, and returns the new value. Throws as `update` does. */
+  add(amount = 1n, options: RequestOptions = {}): Promise<bigint> {
+    return this.update((value) => value + amount, options);
+  }
+
+  /**
+   * Replaces the value with the result of `change`, and returns that. `change` is called again when
+   * another client was faster.
+   *
+   * @throws ZkError `badArguments` when the format has no room for the result; `sessionExpired`
+   *     with `outcomeUnknown` when both a reply and the session were lost.
+   */
+  async update(
+    change: (value: bigint) => bigint,
+    { signal }: RequestOptions = {},
+  ): Promise<bigint> {
+    const { path } = this;
+    for (let backoffMs = 1; ; backoffMs = Math.min(2 * backoffMs, BACKOFF_MS_MAX)) {
+      const found = await this.#read(signal);
+      if (found === null) {
+        await ensureNode(this.#client, path, signal, this.#encode(0n));
+        continue;
+      }
+      const value = change(found.value);
+      const op = {
+        type: "setData",
+        path,
+        data: this.#encode(value),
+        version: found.version,
+      } as const;
+      try {
+        await commitWithReceipt(this.#client, path, op, signal);
+        return value;
+      } catch (error) {
+        if (!hasCode(error, "badVersion", "noNode")) throw error;
+      }
+      await pause(signal, Math.random() * backoffMs);
+    }
+  }
+
+  async #read(signal: AbortSignal | undefined): Promise<{ value: bigint; version: number } | null> {
+    const found = await inAnySession(this.#client, signal, () =>
+      orNull(this.#client.getData(this.path, optionsOf(signal)), "noNode"),
+    );
+    return found && { value: this.#decode(found.data), version: found.stat.version };
+  }
+
+  #decode(data: Buffer | null): bigint {
+    if (data === null || data.length === 0) return 0n;
+    if (this.#format === "text") {
+      if (/^-?\d+$/u.test(data.toString())) return BigInt(data.toString());
+    } else if (data.length === BYTES[this.#format]) {
+      return BigInt.asIntN(8 * data.length, BigInt(`0x${data.toString("hex")}`));
+    }
+    const reason = `its ${data.length} bytes are no number of the format "${this.#format}"`;
+    throw ZkError.because("marshallingError", "read the counter", { path: this.path, reason });
+  }
+
+  #encode(value: bigint): Buffer {
+    if (this.#format === "text") return Buffer.from(String(value));
+    const bytes = BYTES[this.#format];
+    if (BigInt.asIntN(8 * bytes, value) !== value) {
+      const reason = `${value} does not fit the format "${this.#format}"`;
+      throw ZkError.because("badArguments", "change the counter", { path: this.path, reason });
+    }
+    const data = Buffer.alloc(8);
+    data.writeBigInt64BE(value);
+    return data.subarray(8 - bytes);
+  }
+}

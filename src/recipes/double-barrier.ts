@@ -1,0 +1,113 @@
+/**
+ * A double barrier lets a number of members begin together and end together. Each member has an
+ * ephemeral node, and the one that completes the number creates `ready`. It is shared with
+ * Curator's `DistributedDoubleBarrier` and kazoo's `DoubleBarrier`.
+ */
+import { ZkError, joinPath } from "../client/index.ts";
+import type { EnsembleClient, RequestOptions, Watcher } from "../client/index.ts";
+import { KeptNode } from "./kept-node.ts";
+import { childrenOf, ensureNode, isThere } from "./nodes.ts";
+import { inAnySession, optionsOf, orNull } from "./patience.ts";
+import { untilWoken } from "./wake-up.ts";
+
+const READY = "ready";
+const KAZOO_MEMBER = /^[\da-f]{32}$/u;
+
+/** One member's view of a double barrier. Use a new path for each round. */
+export class DoubleBarrier implements AsyncDisposable {
+  readonly path: string;
+  readonly #client: EnsembleClient;
+  readonly #size: number;
+  readonly #ready: string;
+  readonly #name: string = crypto.randomUUID();
+  #node: KeptNode | null = null;
+
+  /** @throws ZkError `badArguments` when `size` is not a whole number above 0. */
+  constructor(client: EnsembleClient, path: string, size: number) {
+    if (!Number.isSafeInteger(size) || size < 1) {
+      throw new ZkError("badArguments", `The size of a barrier is ${size}: expected 1 or more`);
+    }
+    this.#client = client;
+    this.path = path;
+    this.#size = size;
+    this.#ready = joinPath(path, READY);
+  }
+
+  /**
+   * Resolves when `size` members have entered.
+   *
+   * @throws the signal's reason; this client is no member then.
+   */
+  async enter({ signal }: RequestOptions = {}): Promise<void> {
+    const client = this.#client;
+    let isReady = false;
+    // Kazoo deletes `ready` as soon as one member leaves, so the event may be its only trace.
+    const note: Watcher = ({ type }) => {
+      isReady ||= type === "nodeCreated" || type === "nodeDeleted";
+    };
+    const mustWait = async (watch: Watcher): Promise<boolean> => {
+      if ((await client.exists(this.#ready, { watch })) !== null) isReady = true;
+      if (!isReady && (await this.#members()).length >= this.#size) {
+        await ensureNode(client, this.#ready, signal);
+        isReady = true;
+      }
+      return !isReady;
+    };
+    try {
+      const options = { watch: note, ...optionsOf(signal) };
+      await inAnySession(client, signal, () => client.exists(this.#ready, options));
+      this.#node ??= await KeptNode.create(client, joinPath(this.path, this.#name), "", options);
+      while (!isReady) await untilWoken(client, [this.#ready], signal, mustWait);
+    } catch (error) {
+      void this.#withdraw();
+      throw error;
+    } finally {
+      client.removeWatcher(this.#ready, note);
+    }
+  }
+
+  /**
+   * Resolves when all members have left, or have lost their sessions.
+   *
+   * @throws the signal's reason; this client is no member then.
+   */
+  async leave({ signal }: RequestOptions = {}): Promise<void> {
+    const client = this.#client;
+    try {
+      for (;;) {
+        const members = await inAnySession(client, signal, () => this.#members(signal));
+        const others = members.filter((name) => name !== this.#name);
+        // Kazoo would wait for `ready` as for a member.
+        if (others.length === 0 || others.some((name) => KAZOO_MEMBER.test(name))) {
+          const remove = () => client.delete(this.#ready, -1, optionsOf(signal));
+          await inAnySession(client, signal, () => orNull(remove(), "noNode"));
+        }
+        // The first member leaves last, so that the others need to watch only its node.
+        const isFirst = members[0] === this.#name;
+        const awaited = others.at(isFirst ? -1 : 0);
+        if (awaited === undefined) return;
+        if (!isFirst) void this.#withdraw();
+        const path = joinPath(this.path, awaited);
+        await untilWoken(client, [path], signal, (watch) => isThere(client, path, watch));
+      }
+    } finally {
+      await this.#withdraw();
+    }
+  }
+
+  /** Ends the membership without waiting for the others. */
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.#withdraw();
+  }
+
+  async #withdraw(): Promise<void> {
+    const node = this.#node;
+    this.#node = null;
+    await node?.remove();
+  }
+
+  async #members(signal?: AbortSignal): Promise<string[]> {
+    const children = await childrenOf(this.#client, this.path, optionsOf(signal));
+    return children.filter((name) => name !== READY).sort();
+  }
+}

@@ -1,0 +1,45 @@
+/** Small steps on nodes that several recipes take. */
+import type { EnsembleClient, NodeData, ReadOptions, Watcher } from "../client/index.ts";
+import { hasCode, inAnySession, isRenewal, optionsOf, orNull } from "./patience.ts";
+
+/** Returns the names of a node's children; none when there is no node. */
+export async function childrenOf(
+  client: EnsembleClient,
+  path: string,
+  options: ReadOptions,
+): Promise<string[]> {
+  return (await orNull(client.getChildren(path, options), "noNode"))?.children ?? [];
+}
+
+/** Sets a watch unless the node is gone. `exists` would leave a watch on a node that is gone. */
+export async function isThere(
+  client: EnsembleClient,
+  path: string,
+  watch: Watcher,
+): Promise<boolean> {
+  try {
+    await client.getData(path, { watch });
+    return true;
+  } catch (error) {
+    if (hasCode(error, "noNode") || isRenewal(client, error)) return false;
+    throw error;
+  }
+}
+
+/** Creates a persistent node and its parents, unless it exists. */
+export async function ensureNode(
+  client: EnsembleClient,
+  path: string,
+  signal: AbortSignal | undefined,
+  data: NodeData = "",
+): Promise<void> {
+  const options = { parents: "persistent", ...optionsOf(signal) } as const;
+  await inAnySession(client, signal, () =>
+    orNull(client.create(path, data, options), "nodeExists"),
+  );
+}
+
+/** Resolves when the client's reads show all writes that were committed before the call. */
+export function catchUp(client: EnsembleClient, signal: AbortSignal | undefined): Promise<void> {
+  return inAnySession(client, signal, () => client.sync("/", optionsOf(signal)));
+}

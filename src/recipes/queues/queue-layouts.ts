@@ -1,0 +1,104 @@
+/** The nodes of queues as Curator and kazoo write them. Items are in the order of their names. */
+import { ZkError, joinPath } from "../../client/index.ts";
+
+/**
+ * Whose queue to share. "curator": `DistributedQueue`, `DistributedPriorityQueue` or
+ * `DistributedDelayQueue`; "curator-simple": `SimpleDistributedQueue`; "kazoo": `LockingQueue`;
+ * "kazoo-simple": `Queue`.
+ */
+export type QueueLayoutName = "curator" | "curator-simple" | "kazoo" | "kazoo-simple";
+
+/** Which item is taken first: the oldest, that of the lowest `priority`, or the first that is due. */
+export type QueueOrder = "fifo" | "priority" | "delay";
+
+/** The nodes of one kind of queue. */
+export interface QueueLayout {
+  /** Returns the folders of the items and of the claims on them. */
+  readonly folders: (path: string) => readonly [items: string, claims: string];
+  /** The beginning of the name of each item. */
+  readonly prefix: string;
+  /** For each order that the layout has: returns what follows the prefix, given a priority or delay. */
+  readonly ranks: Partial<Record<QueueOrder, (rank?: number) => string>>;
+  /** Returns the data of a node with these messages. */
+  readonly encode: (messages: readonly Buffer[]) => Buffer;
+  /** Returns the messages in a node; null when its data has another format. */
+  readonly decode: (data: Buffer) => Buffer[] | null;
+}
+
+/** Curator's frames: a version, then a mark and a length before each message, then an end mark. */
+const FRAMES_VERSION = Buffer.of(0, 1, 0, 1);
+const MESSAGE_MARK = 1;
+const END_MARK = 2;
+const FRAME_HEADER_BYTES = 5;
+/** Ten years. The names of Curator's items sort by time while that has 11 hexadecimal digits. */
+const DELAY_MS_MAX = 10 * 365 * 86_400_000;
+
+const simple = {
+  folders: (path) => [path, `${path}-claims`],
+  encode: (messages) => Buffer.concat(messages),
+  decode: (data) => [data],
+} satisfies Partial<QueueLayout>;
+
+const kazoo: QueueLayout = {
+  ...simple,
+  prefix: "entry-",
+  ranks: { fifo: kazooRank, priority: kazooRank },
+};
+
+export const queueLayouts: Readonly<Record<QueueLayoutName, QueueLayout>> = {
+  curator: {
+    folders: simple.folders,
+    prefix: "queue-",
+    ranks: {
+      fifo: () => "",
+      priority: (priority = 0) =>
+        hex(2 ** 32 + within("priority", priority, -(2 ** 31), 2 ** 31 - 1)).padStart(9, "0"),
+      delay: (delayMs = 0) => `|${hex(Date.now() + within("delayMs", delayMs, 0, DELAY_MS_MAX))}|`,
+    },
+    encode: encodeFrames,
+    decode: decodeFrames,
+  },
+  "curator-simple": { ...simple, prefix: "qn-", ranks: { fifo: () => "" } },
+  kazoo: { ...kazoo, folders: (path) => [joinPath(path, "entries"), joinPath(path, "taken")] },
+  "kazoo-simple": kazoo,
+};
+
+/** Returns when an item of a delay queue is due, in ms since 1970. */
+export function dueMsOf(name: string): number {
+  return Number.parseInt(/\|([\dA-F]+)\|/u.exec(name)?.[1] ?? "0", 16);
+}
+
+function kazooRank(priority = 100): string {
+  return `${String(within("priority", priority, 0, 999)).padStart(3, "0")}-`;
+}
+
+function hex(value: number): string {
+  return value.toString(16).toUpperCase();
+}
+
+function within(option: string, value: number, min: number, max: number): number {
+  if (Number.isInteger(value) && value >= min && value <= max) return value;
+  const expected = `expected a whole number from ${min} to ${max}`;
+  throw new ZkError("badArguments", `The option '${option}' is ${value}: ${expected}`);
+}
+
+function encodeFrames(messages: readonly Buffer[]): Buffer {
+  const frames = messages.flatMap((message) => {
+    const header = Buffer.alloc(FRAME_HEADER_BYTES, MESSAGE_MARK);
+    header.writeUInt32BE(message.length, 1);
+    return [header, message];
+  });
+  return Buffer.concat([FRAMES_VERSION, ...frames, Buffer.of(END_MARK)]);
+}
+
+function decodeFrames(data: Buffer): Buffer[] | null {
+  let at = FRAMES_VERSION.length;
+  if (!data.subarray(0, at).equals(FRAMES_VERSION)) return null;
+  const messages: Buffer[] = [];
+  while (data[at] === MESSAGE_MARK && at + FRAME_HEADER_BYTES <= data.length) {
+    const start = at + FRAME_HEADER_BYTES;
+    at = start + data.readUInt32BE(at + 1);
+    messages.push(data.subarray(start, at));
+  }
+  return data[at] === END_MARK ? messages : null;
+}

@@ -1,0 +1,126 @@
+/** Queues while replies and sessions are lost. */
+import { expect, test } from "vitest";
+import { Queue } from "../../../src/index.ts";
+import type { QueueItem } from "../../../src/index.ts";
+import { eventually } from "../support/test-ensemble.ts";
+import { twoClients } from "../support/two-clients.ts";
+
+const { steady, shaky, loseSession, loseReply } = await twoClients();
+
+async function drain(queue: Queue): Promise<string> {
+  const item = await queue.tryTake();
+  await item?.done();
+  return item === null ? "" : String(item.data) + (await drain(queue));
+}
+
+const noClaims = (path: string): Promise<void> =>
+  eventually(
+    "no claim is left",
+    async () => (await steady.countDescendants(`${path}-claims`)) === 0,
+  );
+
+test.each(["curator", "curator-simple", "kazoo", "kazoo-simple"] as const)(
+  "%s: items come in order, and one that is not done returns to its place",
+  async (layout) => {
+    const queue = new Queue(steady, `/fifo/${layout}`, { layout });
+    const waiting = queue.take();
+    for (const text of "abc") await queue.put(text);
+    const first = await waiting;
+    for await (const item of queue.items()) {
+      expect(String(item.data)).toBe("b");
+      break;
+    }
+    await first.release();
+    expect([await queue.size(), await drain(queue), await queue.size()]).toEqual([3, "abc", 0]);
+  },
+);
+
+test.each([
+  ["curator", [2 ** 31 - 1, 0, -1, 0, -(2 ** 31)]],
+  ["kazoo", [999, 10, 9, 10, 0]],
+] as const)("%s: lower priorities come first", async (layout, priorities) => {
+  const queue = new Queue(steady, `/priority/${layout}`, { layout, order: "priority" });
+  for (const [at, priority] of priorities.entries()) await queue.put(`${at}`, { priority });
+  expect(await drain(queue)).toBe("42130");
+});
+
+test("a delayed item comes when it is due, also to a consumer that waits for a later one", async () => {
+  const queue = new Queue(steady, "/delayed", { order: "delay" });
+  await queue.put("later", { delayMs: 30 * 86_400_000 });
+  const waiting = queue.take();
+  const beganMs = Date.now();
+  await queue.put("soon", { delayMs: 300 });
+  await using item = await waiting;
+  expect(Date.now() - beganMs).toBeGreaterThanOrEqual(300);
+  expect([String(item.data), await queue.tryTake()]).toEqual(["soon", null]);
+});
+
+test("put, take and done each count once when their replies are lost", async () => {
+  const queue = new Queue(shaky, "/lost");
+  expect(await queue.tryTake()).toBeNull();
+  await loseReply("payload", () => queue.put("payload"));
+  const item = await loseReply("ticket-", () => queue.take());
+  const ops = [{ type: "create", path: "/result" }] as const;
+  await loseReply("/result", () => item.done({ ops }));
+  expect(await queue.size()).toBe(0);
+  expect(await steady.exists("/result")).not.toBeNull();
+  await noClaims("/lost");
+});
+
+test("a release that is repeated leaves the next consumer's claim alone", async () => {
+  const queue = new Queue(steady, "/released");
+  await queue.put("a");
+  const item = await new Queue(shaky, "/released").take();
+  const next = queue.take();
+  await loseReply(
+    "claims/queue-",
+    () => item.release(),
+    () => next,
+  );
+  const signal = AbortSignal.timeout(1000);
+  await expect(new Queue(shaky, "/released").take({ signal })).rejects.toThrow(/timeout/u);
+  await (await next).done();
+});
+
+test("the item of a lost session goes to another consumer, and only that one finishes it", async () => {
+  const queue = new Queue(steady, "/expired");
+  await queue.put("a");
+  const first = await new Queue(shaky, "/expired").take();
+  let second!: QueueItem;
+  await loseSession(async () => {
+    second = await queue.take();
+    expect(first.signal.aborted).toBe(true);
+  });
+  expect([second.id, second.token > first.token]).toEqual([first.id, true]);
+  await expect(first.done()).rejects.toThrow("does not have the item any more");
+  await first.release();
+  await second.done();
+  await noClaims("/expired");
+});
+
+test("each message of a node with several is an item, and a damaged node is named", async () => {
+  const queue = new Queue(steady, "/frames");
+  const add = (hex: string) =>
+    steady.create("/frames/queue-", Buffer.from(hex, "hex"), {
+      mode: "persistentSequential",
+      parents: "persistent",
+    });
+  await add("0001000102");
+  await add("0001000101000000016101000000016202");
+  expect(await drain(queue)).toBe("ab");
+  const damaged = await add("0001000101000000096102");
+  await expect(queue.take()).rejects.toMatchObject({ code: "marshallingError", path: damaged });
+  await noClaims("/frames");
+  expect(await queue.size()).toBe(1);
+});
+
+test("a queue refuses what does not fit it", async () => {
+  const queue = new Queue(steady, "/full", { layout: "kazoo", order: "priority", sizeMax: 1 });
+  await expect(queue.put("a", { priority: 1000 })).rejects.toThrow("from 0 to 999");
+  await expect(queue.put("a", { delayMs: 1 })).rejects.toThrow('needs the order "delay"');
+  await queue.put("a");
+  await expect(queue.put("b")).rejects.toMatchObject({ code: "quotaExceeded" });
+  expect(() => new Queue(steady, "/q", { layout: "kazoo", order: "delay" })).toThrow(
+    "has no order",
+  );
+});
