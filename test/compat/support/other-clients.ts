@@ -54,7 +54,7 @@ export const otherClients: readonly OtherClient[] = [
       ...["mutex", "semaphore", "leader latch", "persistent watcher", "cache", "queue"],
       "service discovery",
     ],
-    install: installCurator,
+    install: () => installCurator("curator/CuratorRecipes.java"),
   },
   {
     name: "kazoo",
@@ -90,7 +90,8 @@ export async function runClientProgram(
   return lines.map((line) => JSON.parse(line) as Outcome);
 }
 
-async function installCurator(): Promise<Command> {
+/** Installs Curator; returns the command that runs `program` with it. */
+export async function installCurator(program: string): Promise<Command> {
   const { classPath } = await installApacheZooKeeper();
   const entry = `curator-${CURATOR_VERSION}`;
   requireTools("run Apache Curator", isCached(entry) ? ["javac"] : ["javac", "mvn"]);
@@ -104,8 +105,7 @@ async function installCurator(): Promise<Command> {
   });
   const jars = [classPath, path.join(folder, "lib", "*")].join(path.delimiter);
   const flags = ["-Xmx256m", "-XX:TieredStopAtLevel=1", "-Densemble.log.level=OFF"];
-  const program = programPath("curator/CuratorRecipes.java");
-  return { file: "java", args: [...flags, "-cp", jars, program] };
+  return { file: "java", args: [...flags, "-cp", jars, programPath(program)] };
 }
 
 async function compileCProgram(): Promise<Command> {
@@ -155,6 +155,6 @@ async function compile(name: string, build: (target: string) => Promise<unknown>
   return target;
 }
 
-function programPath(name: string): string {
+export function programPath(name: string): string {
   return fileURLToPath(new URL(`../${name}`, import.meta.url));
 }

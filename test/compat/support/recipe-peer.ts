@@ -1,0 +1,58 @@
+/**
+ * A process that uses the recipes of one library on command. It reads lines `PATH VERB WORD…`, and
+ * answers `PATH ok VALUE` or `PATH failed REASON`. Commands for different paths run at the same time.
+ */
+import { spawn } from "node:child_process";
+import { EventEmitter, once } from "node:events";
+import { createInterface } from "node:readline";
+import { installKazoo } from "./kazoo.ts";
+import { installCurator, programPath } from "./other-clients.ts";
+
+const SESSION_TIMEOUT_MS = 8000;
+const ANSWER_MS_MAX = 120_000;
+
+/** For each library: installs it, and returns the command of its program. */
+export const recipePrograms = {
+  curator: () => installCurator("curator/RecipePeer.java"),
+  kazoo: async () => ({
+    file: (await installKazoo()).python,
+    args: ["-B", programPath("kazoo/recipe_peer.py")],
+  }),
+  ours: async () => ({ file: process.execPath, args: [programPath("node/recipe-peer.ts")] }),
+};
+
+export interface RecipePeer {
+  readonly pid: number;
+  ask(path: string, ...words: readonly (string | number)[]): Promise<string>;
+  kill(): void;
+}
+
+export async function startRecipePeer(
+  library: keyof typeof recipePrograms,
+  servers: string,
+): Promise<RecipePeer> {
+  const { file, args } = await recipePrograms[library]();
+  const child = spawn(file, [...args, servers, String(SESSION_TIMEOUT_MS)]);
+  const answers = new EventEmitter().setMaxListeners(0);
+  let stderr = "";
+  child.stderr.on("data", (chunk) => (stderr += String(chunk)));
+  createInterface(child.stdout).on("line", (line) => {
+    const [path = "", outcome, ...value] = line.split(" ");
+    answers.emit(path, outcome, value.join(" "));
+  });
+  return {
+    pid: child.pid!,
+    kill: () => child.kill("SIGKILL"),
+    async ask(path, ...words) {
+      const command = [path, ...words].join(" ");
+      child.stdin.write(`${command}\n`);
+      const answer = once(answers, path, { signal: AbortSignal.timeout(ANSWER_MS_MAX) });
+      const [outcome, value] = (await answer.catch(() => ["failed", "no answer"])) as [
+        string,
+        string,
+      ];
+      if (outcome !== "ok") throw new Error(`${library}: ${command}: ${value}\n${stderr}`);
+      return value;
+    },
+  };
+}
