@@ -123,7 +123,7 @@ describe("The admin server", () => {
     expect(await statusOf("/livez")).toBe(200);
   });
 
-  test("returns snapshots only to clients with every permission on the root node", async () => {
+  test("returns snapshots only with every permission on the root (CVE-2025-58457, CVE-2024-51504)", async () => {
     const path = "/commands/snapshot";
     expect(await statusOf(path)).toBe(401);
     expect(await statusOf(path, { Authorization: "digest" })).toBe(401);

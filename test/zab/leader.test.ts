@@ -296,7 +296,7 @@ test("a leader refuses a second server with the same id while the first one answ
   expect(peer.events).toContain("odd-learner: duplicate 3");
 });
 
-test("a leader admits a server outside the membership only with takesJoiners, and reports it", () => {
+test("CVE-2018-8012: a leader admits an unknown server only with takesJoiners, and reports it", () => {
   const closed = activeLeader().accepted(4).receive(4, "observerInfo", 0n, learnerInfo(7));
   expect(closed.closes).toEqual([4]);
   expect(closed.events).toContain("odd-learner: stranger 7");

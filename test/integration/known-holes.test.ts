@@ -1,0 +1,82 @@
+/**
+ * What clients could get from ZooKeeper servers, and do not get here. Other files have the holes of
+ * the admin server and the quorum: search the titles of tests for "CVE-".
+ */
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { Perms } from "../../src/client/index.ts";
+import type { EnsembleClient } from "../../src/client/index.ts";
+import { ErrorCode, OpCode } from "../../src/wire/index.ts";
+import { askFourLetterWord } from "../compat/support/four-letter-word.ts";
+import { superUser } from "../compat/support/tree-dump.ts";
+import { connect } from "../support/strict-client.ts";
+import { RawClient } from "./support/raw-client.ts";
+import { TestEnsemble } from "./support/test-ensemble.ts";
+
+const PASSWORD = "correct-horse";
+const ownerOnly = [{ perms: Perms.all, id: { scheme: "auth", id: "" } }];
+
+let ensemble: TestEnsemble;
+let owner: EnsembleClient;
+let stranger: EnsembleClient;
+
+beforeAll(async () => {
+  ensemble = await TestEnsemble.start(1, { ...superUser.config, "4lw.commands.whitelist": "srvr" });
+  const auth = [{ scheme: "digest", auth: `owner:${PASSWORD}` }];
+  owner = await connect(ensemble.connectString(), { auth });
+  stranger = await connect(ensemble.connectString());
+});
+
+afterAll(async () => {
+  await Promise.all([owner.close(), stranger.close()]);
+  await ensemble.dispose();
+});
+
+test("CVE-2024-23944: a persistent watch names no node that its client may not read", async () => {
+  const paths: string[] = [];
+  await owner.create("/watched");
+  await stranger.addWatch("/watched", ({ path }) => paths.push(path), { recursive: true });
+  await owner.create("/watched/secret", "", { acl: ownerOnly });
+  await owner.setData("/watched/secret", "x");
+  await owner.delete("/watched/secret");
+  await owner.create("/watched/open");
+  await expect.poll(() => paths).toEqual(["/watched/open"]);
+});
+
+test("CVE-2019-0201: getACL shows no password's hash to a client that may only read", async () => {
+  const acl = [...ownerOnly, { perms: Perms.read, id: { scheme: "world", id: "anyone" } }];
+  await owner.create("/readable", "", { acl });
+  expect((await stranger.getAcl("/readable")).acl.map(({ id }) => id.id)).toEqual([
+    "owner:x",
+    "anyone",
+  ]);
+});
+
+test.each(["wchp", "wchc"])("CVE-2017-5637: %s needs to be allowed", async (word) => {
+  const answer = await askFourLetterWord("127.0.0.1", ensemble.clientPort(1), word);
+  expect(answer).toContain("not in the whitelist");
+});
+
+test("a client cannot send the leader's own operation that deletes containers", async () => {
+  await owner.create("/private/box", "", {
+    mode: "container",
+    parents: "persistent",
+    acl: ownerOnly,
+  });
+  const { client } = await RawClient.open(ensemble.clientPort(1));
+  const reply = await client.call(1, OpCode.deleteContainer, (writer) =>
+    writer.writeRaw(Buffer.from("/private/box")),
+  );
+  await client.destroy();
+  expect(reply.err).toBe(ErrorCode.unimplemented);
+  expect(await owner.exists("/private/box")).not.toBeNull();
+});
+
+test("CVE-2026-24308: the log has no secrets, of the configuration or of refused clients", async () => {
+  await using refused = await connect(ensemble.connectString());
+  await expect(refused.addAuth("digets", PASSWORD)).rejects.toMatchObject({ code: "authFailed" });
+  await ensemble.process(1).stop();
+  const log = JSON.stringify(ensemble.log(1));
+  expect(log).toContain("zoo.cfg");
+  expect(log).not.toContain(PASSWORD);
+  expect(log).not.toContain(superUser.config["DigestAuthenticationProvider.superDigest"]);
+});
