@@ -15,6 +15,9 @@ import type { TestProjectInlineConfiguration } from "vitest/config";
 
 const MINUTE_MS = 60_000;
 
+/** Polls wait for something to happen; they do not measure how soon. */
+const expect = { poll: { timeout: 15_000 } };
+
 const chosen = process.argv.flatMap((argument, index, all) => {
   if (argument === "--project") return all[index + 1] ?? [];
   return argument.startsWith("--project=") ? argument.slice("--project=".length) : [];
@@ -27,6 +30,7 @@ function suite(name: string, order: number): TestProjectInlineConfiguration {
   return {
     test: {
       name,
+      expect,
       include: [`test/${name}/**/*.test.ts`],
       testTimeout: 5 * MINUTE_MS,
       hookTimeout: 2 * MINUTE_MS,
@@ -50,6 +54,7 @@ function oneAtATime(name: string, order: number): TestProjectInlineConfiguration
 const unit: TestProjectInlineConfiguration = {
   test: {
     name: "unit",
+    expect,
     include: ["test/**/*.test.ts"],
     exclude: ["test/{integration,sim,compat,cluster}/**"],
     // Some of them write thousands of files, and the disk may be busy with others' work.

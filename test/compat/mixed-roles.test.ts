@@ -113,12 +113,15 @@ await describeWithPeers("Voters and observers of Apache 3.8, 3.9 and ours", inst
     const [container, ttl] = [`/container-${number}`, `/ttl-${number}`];
     await client.create(container, "", { mode: "container" });
     await client.create(`${container}/kid`);
-    await client.create(ttl, "", { mode: "persistentWithTtl", ttlMs: 300 });
-    await watcher.sync("/");
     const gone: string[] = [];
+    // The watches come first, because the TTL node may be gone at any time after its creation.
     for (const path of [container, ttl]) {
-      await watcher.exists(path, { watch: (event) => gone.push(`${event.type} ${event.path}`) });
+      await watcher.addWatch(
+        path,
+        ({ type }) => type === "nodeDeleted" && gone.push(`${type} ${path}`),
+      );
     }
+    await client.create(ttl, "", { mode: "persistentWithTtl", ttlMs: 300 });
     await client.delete(`${container}/kid`);
     await expect.poll(() => gone.length, { timeout: 60_000 }).toBe(2);
     expect(gone.sort()).toEqual([container, ttl].map((path) => `nodeDeleted ${path}`));

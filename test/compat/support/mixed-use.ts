@@ -32,14 +32,21 @@ export async function useAll(
   const clients = await Promise.all(ids.map((id) => connectTo(group, id)));
   const [first] = clients;
   await first?.create(root);
+  await waitForZooKeeperLeader(group, ids);
   for (const client of clients) await useOne(client, clients, root);
   for (const client of clients.slice(1)) await client.close();
+  await waitForZooKeeperLeader(group, ids);
   await first?.sync("/");
   const { children } = (await first?.getChildren(root)) ?? {};
   // Only the ephemeral node of the session that is still open is left.
   expect(children?.filter((name) => /^[0-9a-f-]+$/u.test(name))).toHaveLength(1);
   await first?.close();
   await expectSameTrees(group, ids);
+}
+
+/** A ZooKeeper leader may answer a sync before it has applied the last acknowledged write. */
+async function waitForZooKeeperLeader(group: ServerGroup, ids: readonly number[]): Promise<void> {
+  if (group.kindOf(await group.leader()) !== "ensemble") await untilLevel(group, ids);
 }
 
 async function useOne(

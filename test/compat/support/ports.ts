@@ -1,40 +1,49 @@
 /**
- * Finds TCP ports on loopback that are free now. A port is found by listening on port 0 and
- * closing again, so another process could take it before it is used: good enough for tests, which
- * must name a port in a configuration file before the server that listens on it starts.
+ * Finds TCP ports for the configuration files of servers. A port must stay free until its server
+ * starts, and while that restarts. So the ports lie above those that Linux gives to outgoing
+ * connections, and other test processes see a claim on each: a Unix socket without a file.
  */
+import { randomInt } from "node:crypto";
 import { createServer } from "node:net";
-import type { Server } from "node:net";
+import type { ListenOptions, Server } from "node:net";
+
+const FIRST_PORT = 61_000;
+const PORT_COUNT = 4500;
+/** A process gives up its oldest claims beyond this number. */
+const CLAIMS_MAX = 600;
+
+const claims: Server[] = [];
+let next = randomInt(PORT_COUNT);
 
 /** Returns `count` different ports that nobody listens on at 127.0.0.1. */
 export async function findFreePorts(count: number): Promise<number[]> {
-  // All stay open until the last is found: otherwise the kernel may hand the same one out twice.
-  const listeners = await Promise.all(Array.from({ length: count }, () => listen()));
-  const ports = listeners.map((listener) => {
-    const address = listener.address();
-    if (address === null || typeof address === "string") {
-      throw new Error(`Cannot find a free port: listener address is ${String(address)}`);
-    }
-    return address.port;
-  });
-  await Promise.all(listeners.map((listener) => close(listener)));
+  const ports: number[] = [];
+  for (let tried = 0; ports.length < count; tried++) {
+    if (tried === PORT_COUNT) throw new Error(`Cannot find ${count} free ports from ${FIRST_PORT}`);
+    const port = FIRST_PORT + (next++ % PORT_COUNT);
+    if ((await claim(port)) && (await isFree(port))) ports.push(port);
+  }
   return ports;
 }
 
-function listen(): Promise<Server> {
-  return new Promise((resolve, reject) => {
-    const server = createServer();
-    server.once("error", reject);
-    server.listen(0, "127.0.0.1", () => {
-      resolve(server);
-    });
-  });
+async function claim(port: number): Promise<boolean> {
+  if (process.platform !== "linux") return true;
+  const socket = await listen({ path: `\0ensemble-test-port-${port}` });
+  if (socket !== null && claims.push(socket.unref()) > CLAIMS_MAX) claims.shift()?.close();
+  return socket !== null;
 }
 
-function close(server: Server): Promise<void> {
+async function isFree(port: number): Promise<boolean> {
+  const listener = await listen({ host: "127.0.0.1", port });
+  if (listener !== null) await new Promise((resolve) => listener.close(resolve));
+  return listener !== null;
+}
+
+/** Returns null when the address is in use. */
+function listen(options: ListenOptions): Promise<Server | null> {
   return new Promise((resolve) => {
-    server.close(() => {
-      resolve();
-    });
+    const server = createServer((socket) => socket.destroy());
+    server.once("error", () => resolve(null));
+    server.listen(options, () => resolve(server));
   });
 }
