@@ -9,10 +9,12 @@ const LAYERS = {
   tree: ["base", "observe", "wire"],
   zab: ["base", "observe", "wire"],
   files: ["base"],
+  sasl: [],
+  kerberos: ["base", "sasl"],
   config: ["base", "wire"],
   storage: ["base", "observe", "wire", "files"],
-  client: ["base", "observe", "wire"],
-  server: ["base", "observe", "wire", "tree", "zab", "config", "storage"],
+  client: ["base", "observe", "wire", "sasl", "kerberos"],
+  server: ["base", "observe", "wire", "tree", "zab", "config", "storage", "sasl", "kerberos"],
   backup: ["base", "observe", "wire", "tree", "files", "storage", "client"],
   operator: ["base", "observe", "wire", "files", "config", "client", "backup"],
   recipes: ["base", "observe", "wire", "client"],
@@ -28,7 +30,7 @@ const PURE =
 
 /** Files that may touch sockets, files and processes. */
 const SHELL =
-  "^src/(config|files|storage|server|backup|console|cli|main)/|^src/client/transport|^src/operator/(kube|local|members)/";
+  "^src/(config|files|storage|server|backup|console|cli|main)/|^src/client/transport|^src/kerberos/(file-reader|kdc-network|krb5-conf)|^src/operator/(kube|local|members)/";
 
 /** Node's modules that reach outside the process. */
 const IO =
