@@ -1,0 +1,164 @@
+/**
+ * The two things that a client asks of a KDC (RFC 4120 §3.1, §3.3). A login gives it a granting
+ * ticket. With that ticket it gets the tickets for services.
+ */
+import { DerValue } from "./der-reader.ts";
+import * as der from "./der-writer.ts";
+import { errorCodeOf } from "./kdc-network.ts";
+import { KerberosError } from "./kerberos-error.ts";
+import { KEY_TYPES, Usage } from "./key.ts";
+import type { Key } from "./key.ts";
+import type { LoginKeys } from "./keytab.ts";
+import { formatPrincipal, grantingService, isSameService } from "./principal.ts";
+import type { Principal } from "./principal.ts";
+import {
+  Message,
+  VERSION,
+  randomMicroseconds,
+  randomNumber,
+  readKey,
+  readPrincipal,
+  seal,
+  unseal,
+  writeName,
+  writeServiceRequest,
+  writeTyped,
+} from "./records.ts";
+import type { Ticket } from "./records.ts";
+
+/** The way to the KDCs, and the clock. */
+export interface Kdc {
+  readonly ask: (realm: string, request: Buffer) => Promise<DerValue>;
+  readonly wallMs: () => number;
+}
+
+/** What a request asks for. Its answer must repeat the service and the nonce. */
+interface Order {
+  readonly kind: "login" | "ticket";
+  readonly client: Principal;
+  readonly service: Principal;
+  readonly nonce: number;
+  /** The answer is encrypted with one of these. */
+  readonly keys: readonly Key[];
+}
+
+/** The lifetime that is asked for. The KDC shortens it to its own limit. */
+const LIFETIME_MS = 24 * 3600 * 1000;
+const PROOF_REQUIRED = 25;
+/** Types of the data that accompany a request (§7.5.2). */
+const Proof = { ticket: 1, timestamp: 2, keyTypes: 19 } as const;
+const WRONG_KEY = "the key in the keytab is wrong or outdated";
+
+/** The usual refusals, by their codes (§7.5.9). */
+const REFUSALS: ReadonlyMap<number, string> = new Map([
+  [1, "the client's account has expired"],
+  [6, "it does not know the client"],
+  [7, "it does not know the service"],
+  [12, "its policy forbids it"],
+  [14, "it has no AES key for one of them"],
+  [18, "the client's account is locked"],
+  [23, "the client's password has expired"],
+  [24, WRONG_KEY],
+  [PROOF_REQUIRED, "it wants a proof that the keys in the keytab cannot give"],
+  [31, "it cannot decrypt the request"],
+  [32, "the granting ticket has expired"],
+  [37, "its clock differs too much from this machine's"],
+  [68, "it serves another realm"],
+]);
+
+/** Gets a granting ticket. @throws KerberosError */
+export async function logIn(kdc: Kdc, { principal: client, keys }: LoginKeys): Promise<Ticket> {
+  const service = grantingService(client.realm);
+  const order: Order = { kind: "login", client, service, nonce: randomNumber(), keys };
+  const body = writeBody(order, kdc.wallMs());
+  const first = await kdc.ask(client.realm, writeRequest(order, body, null));
+  const key = errorCodeOf(first) === PROOF_REQUIRED ? chooseKey(first, keys) : undefined;
+  if (key === undefined) return readAnswer(first, order);
+  const now = der.record({ 0: der.time(kdc.wallMs()), 1: der.integer(randomMicroseconds()) });
+  const proof = writeProof(Proof.timestamp, seal(key, Usage.timestamp, now));
+  return readAnswer(await kdc.ask(client.realm, writeRequest(order, body, proof)), order);
+}
+
+/** Gets a ticket for a service, with a granting ticket for its realm. @throws KerberosError */
+export async function requestTicket(
+  kdc: Kdc,
+  granting: Ticket,
+  service: Principal,
+): Promise<Ticket> {
+  const { client, sessionKey: key } = granting;
+  const order: Order = { kind: "ticket", client, service, nonce: randomNumber(), keys: [key] };
+  const body = writeBody(order, kdc.wallMs());
+  const presented = writeServiceRequest(granting, {
+    usage: Usage.ticketRequestAuthenticator,
+    checksum: writeTyped(key.checksumType, key.checksum(Usage.ticketRequestChecksum, body)),
+    nowMs: kdc.wallMs(),
+    microseconds: randomMicroseconds(),
+  });
+  const request = writeRequest(order, body, writeProof(Proof.ticket, presented));
+  return readAnswer(await kdc.ask(service.realm, request), order);
+}
+
+function writeBody({ kind, client, service, nonce, keys }: Order, nowMs: number): Buffer {
+  // The KDC encrypts its answer to a login with the first type that it has a key of.
+  const preferred = kind === "login" ? keys.map(({ type }) => type) : [];
+  return der.record({
+    0: der.flags(0),
+    1: kind === "login" ? writeName(client) : null,
+    2: der.text(service.realm),
+    3: writeName(service),
+    5: der.time(nowMs + LIFETIME_MS),
+    7: der.integer(nonce),
+    8: der.list([...new Set([...preferred, ...KEY_TYPES])].map(der.integer)),
+  });
+}
+
+function writeProof(type: number, value: Buffer): Buffer {
+  return der.list([der.record({ 1: der.integer(type), 2: der.bytes(value) })]);
+}
+
+function writeRequest({ kind }: Order, body: Buffer, proof: Buffer | null): Buffer {
+  const type = Message[`${kind}Request`];
+  return der.message(type, { 1: VERSION, 2: der.integer(type), 3: proof, 4: body });
+}
+
+/** Returns a key of a type that the KDC names in its demand for a proof. */
+function chooseKey(demand: DerValue, keys: readonly Key[]): Key | undefined {
+  const data = demand.message(Message.error).optional(12);
+  const hints = data === null ? [] : new DerValue(data.bytes()).items();
+  const hint = hints.find((one) => one.field(1).integer() === Proof.keyTypes);
+  if (hint === undefined) return keys[0];
+  const types = new DerValue(hint.field(2).bytes()).items().map((one) => one.field(0).integer());
+  return keys.find(({ type }) => types.includes(type));
+}
+
+function readAnswer(answer: DerValue, { kind, client, service, nonce, keys }: Order): Ticket {
+  const what = kind === "login" ? "the login" : `a ticket for ${formatPrincipal(service)}`;
+  const subject = `${what} as ${formatPrincipal(client)}`;
+  const code = errorCodeOf(answer);
+  if (code !== null) {
+    const reason = REFUSALS.get(code) ?? "its log has the reason";
+    throw new KerberosError(`the KDC refuses ${subject}: ${reason} (error ${code})`);
+  }
+  const reply = answer.message(Message[`${kind}Reply`]);
+  const hint = kind === "login" ? `: ${WRONG_KEY}` : "";
+  const failure = `the KDC's answer about ${subject} cannot be decrypted${hint}`;
+  const opened = unseal(reply.field(6), keys, Usage[`${kind}Reply`], failure);
+  // MIT's KDC marks both kinds of answer as the second kind (§5.4.2).
+  const { loginReplyPart, ticketReplyPart } = Message;
+  const part = opened.message(opened.isMessage(loginReplyPart) ? loginReplyPart : ticketReplyPart);
+  if (part.field(2).integer() !== nonce) {
+    throw new KerberosError(`the KDC's answer about ${subject} belongs to another request`);
+  }
+  const granted = readPrincipal(part, 9);
+  if (!isSameService(granted, service)) {
+    const [expected, found] = [formatPrincipal(service), formatPrincipal(granted)];
+    throw new KerberosError(`expected the KDC's ticket to be for ${expected}, found ${found}`);
+  }
+  return {
+    client: readPrincipal(reply, 3),
+    service,
+    encoded: reply.field(5).encoded,
+    sessionKey: readKey(part.field(0)),
+    endMs: part.field(7).time(),
+  };
+}

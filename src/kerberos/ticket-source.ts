@@ -1,0 +1,114 @@
+/**
+ * Gets the tickets of one client, from a keytab or from the cache of `kinit`. A ticket is kept
+ * until shortly before its end, so most logins need no KDC. Nothing runs in the background. The
+ * files are read again for each new ticket, so new keys and a new `kinit` take effect.
+ */
+import { readNamedFile } from "./file-reader.ts";
+import { askKdcs } from "./kdc-network.ts";
+import { logIn, requestTicket } from "./kdc-requests.ts";
+import type { Kdc } from "./kdc-requests.ts";
+import { KerberosError } from "./kerberos-error.ts";
+import { Keytab } from "./keytab.ts";
+import { Krb5Conf } from "./krb5-conf.ts";
+import { formatPrincipal, grantingService, isSamePrincipal, parsePrincipal } from "./principal.ts";
+import type { Ticket } from "./records.ts";
+import { findGrantingTicket } from "./ticket-cache.ts";
+
+/** Who logs in, and where the KDCs are. */
+export interface KerberosCredentials {
+  /** File with the client's keys. Without it, the ticket cache is used. */
+  readonly keytab?: string | undefined;
+  /** The client's name. @default the first one in the keytab, or the owner of the ticket cache */
+  readonly principal?: string | undefined;
+  /**
+   * File that `kinit` has written, as in `KRB5CCNAME`.
+   * @default `default_ccache_name` of the configuration, else `/tmp/krb5cc_<uid>`
+   */
+  readonly ticketCache?: string | undefined;
+  /** The KDCs of the client's realm, as `host[:port]`. @default those of the configuration */
+  readonly kdcs?: readonly string[] | undefined;
+  /** The Kerberos configuration, as in `KRB5_CONFIG`. @default `/etc/krb5.conf`, if it exists */
+  readonly configFile?: string | undefined;
+}
+
+/** A ticket with less time left is replaced. */
+const MARGIN_MS = 60_000;
+
+export class TicketSource {
+  readonly #credentials: KerberosCredentials;
+  readonly #wallMs: () => number;
+  readonly #signal: AbortSignal;
+  readonly #tickets = new Map<string, Ticket>();
+  readonly #pending = new Map<string, Promise<Ticket>>();
+
+  /** @param signal - ends all requests to KDCs. */
+  constructor(credentials: KerberosCredentials, wallMs: () => number, signal: AbortSignal) {
+    this.#credentials = credentials;
+    this.#wallMs = wallMs;
+    this.#signal = signal;
+  }
+
+  /**
+   * Returns a ticket for `name/host[@REALM]`. Without a realm, the service is in the realm that the
+   * configuration gives to the host, or else in the client's.
+   *
+   * @throws KerberosError, a temporary one when no KDC answers.
+   */
+  async ticketFor(service: string): Promise<Ticket> {
+    const kept = this.#tickets.get(service);
+    if (kept !== undefined && kept.endMs - MARGIN_MS > this.#wallMs()) return kept;
+    const pending = this.#pending.get(service) ?? this.#fetch(service);
+    this.#pending.set(service, pending);
+    try {
+      const ticket = await pending;
+      this.#tickets.set(service, ticket);
+      return ticket;
+    } finally {
+      this.#pending.delete(service);
+    }
+  }
+
+  /** Drops a ticket that its service has refused. */
+  forget(service: string): void {
+    this.#tickets.delete(service);
+  }
+
+  async #fetch(name: string): Promise<Ticket> {
+    const conf = new Krb5Conf(this.#credentials.configFile ?? null);
+    const own = await this.#grantingTicket(conf);
+    const home = own.client.realm;
+    const kdc = this.#kdc(conf, home);
+    const [, host = ""] = parsePrincipal(name, home).parts;
+    const service = parsePrincipal(name, conf.realmOf(host) ?? home);
+    if (service.realm === home) return requestTicket(kdc, own, service);
+    const foreign = await requestTicket(kdc, own, grantingService(service.realm, home));
+    return requestTicket(kdc, foreign, service);
+  }
+
+  async #grantingTicket(conf: Krb5Conf): Promise<Ticket> {
+    const { keytab, principal, ticketCache } = this.#credentials;
+    if (keytab !== undefined) {
+      const keys = new Keytab(keytab).keysOf(principal ?? null);
+      return logIn(this.#kdc(conf, keys.principal.realm), keys);
+    }
+    const file = ticketCache ?? conf.ticketCacheOf(process.getuid?.() ?? 0);
+    const ticket = findGrantingTicket(readNamedFile("ticket cache", file), file, this.#wallMs());
+    const { client } = ticket;
+    if (principal === undefined) return ticket;
+    if (isSamePrincipal(client, parsePrincipal(principal, client.realm))) return ticket;
+    const found = formatPrincipal(client);
+    throw new KerberosError(`expected tickets of ${principal} in '${file}', found ${found}`);
+  }
+
+  #kdc(conf: Krb5Conf, home: string): Kdc {
+    return {
+      wallMs: this.#wallMs,
+      ask: async (realm, request) => {
+        const kdcs = (realm === home ? this.#credentials.kdcs : undefined) ?? conf.kdcsOf(realm);
+        if (kdcs.length > 0) return askKdcs(kdcs, request, this.#signal);
+        const expected = `expected one in the options, or under [realms] in '${conf.name}'`;
+        throw new KerberosError(`no KDC is known for the realm ${realm}: ${expected}`);
+      },
+    };
+  }
+}
