@@ -5,10 +5,11 @@
 import { createHash } from "node:crypto";
 import type { ConfigValues } from "./config-values.ts";
 import type { ReadTextFile } from "./read-text-file.ts";
-import { readSaslPasswords } from "./sasl-passwords.ts";
+import { readSaslSettings } from "./sasl-settings.ts";
+import type { SaslSettings } from "./sasl-settings.ts";
 
 /** How clients authenticate, and whether they must. */
-export interface AuthSettings {
+export interface AuthSettings extends SaslSettings {
   /**
    * Schemes that clients may use, in `addauth` and in access lists, besides `world` and `auth`.
    * @default ip and digest
@@ -23,8 +24,6 @@ export interface AuthSettings {
    * `user:<base64 of SHA-256>`; null when there is none.
    */
   readonly operatorDigest: string | null;
-  /** Passwords of the SASL users, by user name; null when clients cannot use SASL. */
-  readonly saslPasswords: ReadonlyMap<string, string> | null;
   /** SASL users who may do everything. */
   readonly saslSuperUsers: ReadonlySet<string>;
   /** Whether a client that fails SASL keeps its connection. @default false */
@@ -96,10 +95,7 @@ export function readAuthSettings(
     digestAlgorithm,
     superDigest: readDigest(values, "DigestAuthenticationProvider.superDigest", digestAlgorithm),
     operatorDigest: readDigest(values, "ensemble.operatorDigest", OPERATOR_DIGEST_ALGORITHM),
-    saslPasswords: readSaslPasswords(values, readFile, {
-      isWanted: schemes.has("sasl"),
-      warnings,
-    }),
+    ...readSaslSettings(values, readFile, { isWanted: schemes.has("sasl"), warnings }),
     saslSuperUsers: new Set(superUser === null ? superUsers : [superUser, ...superUsers]),
     allowSaslFailedClients: values.boolean("allowSaslFailedClients"),
     requiredSchemes: readRequiredSchemes(values, schemes),

@@ -7,22 +7,24 @@ import type { Clock } from "../base/index.ts";
 import { nullLogger } from "../observe/index.ts";
 import { checkDataFolders } from "../storage/index.ts";
 import type { ServerConfig } from "../config/index.ts";
+import { openKerberos } from "./auth/index.ts";
 import { RateLimitedLog } from "./limits/index.ts";
 import { listen } from "./net/endpoint.ts";
 import { ListenError } from "./net/listen-error.ts";
 
 /**
  * @throws StorageError when the data folders cannot be used.
- * @throws ConfigError when a key store or trust store cannot be used.
+ * @throws ConfigError when a key store, trust store or keytab cannot be used.
  * @throws ListenError when this machine cannot listen at a configured address.
  */
 export async function checkSurroundings(config: ServerConfig, clock: Clock): Promise<void> {
   const { dataDir, dataLogDir, dataDirAutocreate: createFolders } = config;
   await checkDataFolders({ dataDir, dataLogDir, createFolders });
+  const log = new RateLimitedLog(nullLogger, clock);
+  await openKerberos(config.auth, clock, log);
   if (config.tls !== null) {
     const { TlsAcceptor } = await import("./tls/index.ts");
     const ignore = (): void => undefined;
-    const log = new RateLimitedLog(nullLogger, clock);
     new TlsAcceptor(config.tls, log, { secured: ignore, refused: ignore });
   }
   const { admin, metrics } = config;

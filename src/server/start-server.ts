@@ -20,6 +20,7 @@ import {
 } from "./admin/index.ts";
 import { openAuditTrail } from "./audit/index.ts";
 import type { AuditTrail } from "./audit/index.ts";
+import { openKerberos } from "./auth/index.ts";
 import { ClientPorts } from "./clients/client-ports.ts";
 import { loadServerConfig } from "../config/index.ts";
 import type { ServerConfig } from "../config/index.ts";
@@ -91,7 +92,7 @@ const STANDALONE_SID = 1n;
 
 /**
  * @throws StorageError when the folders cannot be used, or their history is incomplete.
- * @throws ConfigError when a key store or trust store cannot be used.
+ * @throws ConfigError when a key store, trust store or keytab cannot be used.
  * @throws ListenError when the port for clients or metrics cannot be opened.
  */
 export async function startServer(options: StartServerOptions): Promise<RunningServer> {
@@ -179,6 +180,7 @@ async function startOn(storage: Storage, context: MemberContext): Promise<Runnin
     complaints,
     metrics,
     audit,
+    kerberos: await openKerberos(config.auth, clock, complaints),
     fourLetterWord: (connection, word, rest) => words.answer(connection, word, rest),
     failed: reject,
   });

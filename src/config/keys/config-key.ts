@@ -45,7 +45,7 @@ export interface ConfigKey {
    * other text means the opposite.
    * @default true, case-insensitive
    */
-  readonly word?: "yes" | "no" | "false";
+  readonly word?: "yes" | "no" | "true" | "false";
   /** For an integer that is not strict: whether only decimal digits are accepted. @default false */
   readonly isDecimal?: boolean;
   /** The default as written in the file, or described in words when it depends on other keys. */

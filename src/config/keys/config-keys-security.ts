@@ -7,7 +7,7 @@ import type { ConfigKey } from "./config-key.ts";
 
 const NO_QUORUM_TLS = "TLS between servers is not supported yet";
 const NO_QUORUM_SASL = "SASL between servers is not supported yet";
-const NO_KERBEROS = "Kerberos is not supported yet";
+const NO_TICKETS = "the server needs only its keytab, and never asks a KDC";
 
 /** Creates the row of a text key that the server uses. */
 function text(name: string, defaultText: string | null, doc: string): ConfigKey {
@@ -55,14 +55,35 @@ const AUTH_KEYS: readonly ConfigKey[] = [
     ...text(
       "java.security.auth.login.config",
       null,
-      "The JAAS file with the users of SASL (DIGEST-MD5), in the section Server.",
+      "The JAAS file with the passwords or the Kerberos keytab for SASL, in the section Server.",
     ),
     from: "jvm",
   },
-  noEffect("jaasLoginRenew", "Time to renew a login.", NO_KERBEROS),
-  noEffect("kerberos.*", "How Kerberos principals are shortened.", NO_KERBEROS),
-  noEffect("requireKerberosConfig", "Requires a Kerberos configuration.", NO_KERBEROS),
-  noEffect("security.auth_to_local", "How Kerberos principals are mapped.", NO_KERBEROS),
+  {
+    ...text("java.security.krb5.conf", "/etc/krb5.conf", "The file that names the default realm."),
+    from: "jvm",
+  },
+  { ...text("java.security.krb5.realm", null, "Overrides the default realm."), from: "jvm" },
+  noEffect("jaasLoginRenew", "Time to renew a login.", NO_TICKETS),
+  {
+    ...flag("kerberos.removeHostFromPrincipal", "false", "Whether user names leave out `/host`."),
+    word: "true",
+  },
+  {
+    ...flag("kerberos.removeRealmFromPrincipal", "false", "Whether user names leave out `@REALM`."),
+    word: "true",
+  },
+  noEffect("kerberos.*", "How a server gets its own tickets.", NO_TICKETS),
+  noEffect(
+    "requireKerberosConfig",
+    "Requires a Kerberos configuration.",
+    "without one, the default realm is that of the server's principal",
+  ),
+  text(
+    "security.auth_to_local",
+    "DEFAULT",
+    "Rules that turn Kerberos principals into user names. A principal without a rule is refused.",
+  ),
   refused(
     "letAnySaslUserDoX",
     "Makes every SASL user match one id.",

@@ -9,8 +9,10 @@ import type { Logger } from "../../observe/index.ts";
 import { ErrorCode, OpCode, readAuthPacket, readSaslToken } from "../../wire/index.ts";
 import type { AuthPacket, Id, JuteReader } from "../../wire/index.ts";
 import type { AuthSettings } from "../../config/index.ts";
-import { DigestMd5Exchange } from "./digest-md5.ts";
+import { DigestMd5Acceptor } from "../../sasl/index.ts";
+import type { SaslAcceptor } from "../../sasl/index.ts";
 import { addressId, digestIds } from "./identities.ts";
+import type { KerberosLogins } from "./kerberos-logins.ts";
 
 /** The answer to an `auth` or `sasl` request. */
 export interface AuthReply {
@@ -24,10 +26,12 @@ export interface AuthReply {
 export class ClientAuthenticator {
   readonly settings: AuthSettings;
   readonly #logger: Logger;
+  readonly #kerberos: KerberosLogins | undefined;
 
-  constructor(settings: AuthSettings, logger: Logger) {
+  constructor(settings: AuthSettings, logger: Logger, kerberos?: KerberosLogins) {
     this.settings = settings;
     this.#logger = logger;
+    this.#kerberos = kerberos;
   }
 
   /**
@@ -71,10 +75,11 @@ export class ClientAuthenticator {
   }
 
   /** Starts a SASL exchange; returns null when clients cannot use SASL. */
-  beginSasl(): DigestMd5Exchange | null {
+  beginSasl(): SaslAcceptor | null {
+    if (this.#kerberos !== undefined) return this.#kerberos.begin();
     const { saslPasswords } = this.settings;
     if (saslPasswords === null) return null;
-    return new DigestMd5Exchange(saslPasswords, randomBytes(30).toString("base64"));
+    return new DigestMd5Acceptor(saslPasswords, randomBytes(30).toString("base64"));
   }
 
   /** Logs a failed SASL authentication, and returns the answer to the client. */
@@ -97,7 +102,7 @@ export class Identity {
   #ids: readonly Id[];
   #isAdmitted: boolean;
   /** Undefined before the first SASL request. */
-  #sasl: DigestMd5Exchange | null | undefined;
+  #sasl: SaslAcceptor | null | undefined;
 
   constructor(authenticator: ClientAuthenticator, remoteAddress: string, ids: readonly Id[]) {
     this.#authenticator = authenticator;

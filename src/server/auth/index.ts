@@ -2,3 +2,5 @@
 export { ClientAuthenticator } from "./client-authenticator.ts";
 export { addressId, digestIds } from "./identities.ts";
 export type { Identity } from "./client-authenticator.ts";
+export type { KerberosLogins } from "./kerberos-logins.ts";
+export { openKerberos } from "./open-kerberos.ts";

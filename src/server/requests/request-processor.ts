@@ -15,6 +15,7 @@ import type { PeerEvent } from "../../zab/index.ts";
 import type { AuditTrail } from "../audit/index.ts";
 import { createsEphemeral } from "./ephemeral-request.ts";
 import { ClientAuthenticator } from "../auth/index.ts";
+import type { KerberosLogins } from "../auth/index.ts";
 import { ClientAdmission } from "../clients/client-admission.ts";
 import type { ClientConnection, ClientGate } from "../clients/client-connection.ts";
 import { ClientHold } from "../clients/client-hold.ts";
@@ -43,6 +44,8 @@ export interface RequestProcessorOptions {
   readonly metrics: ServerMetrics;
   /** The audit log; undefined when it is off. */
   readonly audit: AuditTrail | undefined;
+  /** Absent when clients cannot use Kerberos. */
+  readonly kerberos?: KerberosLogins | undefined;
   fourLetterWord(connection: ClientConnection, word: string, rest: Buffer): WordOutcome;
   failed(error: unknown): void;
 }
@@ -80,7 +83,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     );
     this.#admission = new ClientAdmission(options, this.statistics);
     this.#readOnly = new ReadOnlyMode(config, clock.monotonicMs());
-    this.authenticator = new ClientAuthenticator(config.auth, logger);
+    this.authenticator = new ClientAuthenticator(config.auth, logger, options.kerberos);
     this.#sessions = new SessionService(
       {
         sid,

@@ -1,8 +1,8 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { DigestMd5Exchange } from "../../../src/server/auth/digest-md5.ts";
-import { respond } from "../../support/digest-md5-client.ts";
-import type { ResponseOptions } from "../../support/digest-md5-client.ts";
+import { DigestMd5Acceptor } from "../../src/sasl/index.ts";
+import { respond } from "../support/digest-md5-client.ts";
+import type { ResponseOptions } from "../support/digest-md5-client.ts";
 
 const passwords = new Map([
   ["bob", "bobsecret"],
@@ -12,19 +12,19 @@ const passwords = new Map([
 const nonce = "NoGMbi1yBJxPvedNExUDnH+xLklKxib7hzi20aKk";
 const apacheRspauth = "rspauth=ace33132d30bfdf25bb6d9bca24418a2";
 
-function challenged(): DigestMd5Exchange {
-  const exchange = new DigestMd5Exchange(passwords, nonce);
+function challenged(): DigestMd5Acceptor {
+  const exchange = new DigestMd5Acceptor(passwords, nonce);
   exchange.step(Buffer.alloc(0));
   return exchange;
 }
 
-function answerTo(options: ResponseOptions): ReturnType<DigestMd5Exchange["step"]> {
+function answerTo(options: ResponseOptions): ReturnType<DigestMd5Acceptor["step"]> {
   return challenged().step(respond("", { nonce, ...options }).response);
 }
 
-describe("DigestMd5Exchange", () => {
+describe("DigestMd5Acceptor", () => {
   test("sends the challenge that Apache ZooKeeper sends", () => {
-    const { kind, ...rest } = new DigestMd5Exchange(passwords, nonce).step(Buffer.alloc(0));
+    const { kind, ...rest } = new DigestMd5Acceptor(passwords, nonce).step(Buffer.alloc(0));
     expect(kind).toBe("challenge");
     expect(rest).toEqual({
       token: Buffer.from(`realm="zk-sasl-md5",nonce="${nonce}",charset=utf-8,algorithm=md5-sess`),

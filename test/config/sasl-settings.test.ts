@@ -13,7 +13,7 @@ function read(jaas: string | null) {
   return { passwords: auth.saslPasswords, warnings: aboutSasl };
 }
 
-describe("readSaslPasswords()", () => {
+describe("readSaslSettings()", () => {
   test.each([
     "org.apache.zookeeper.server.auth.DigestLoginModule",
     "org.apache.kafka.common.security.plain.PlainLoginModule",

@@ -1,11 +1,13 @@
 /**
- * Reads the SASL users and their passwords from the options `user_<name>` in a section of the JAAS
- * file. ZooKeeper accepts these options from any login module that Java finds, such as Kafka's.
+ * Reads a section of the JAAS file: either Kerberos, or users and their passwords in the options
+ * `user_<name>`. ZooKeeper accepts these options from any login module, such as Kafka's.
  */
 import { ConfigError } from "./config-error.ts";
 import type { ConfigValues } from "./config-values.ts";
 import { parseJaasFile } from "./jaas-file.ts";
 import type { JaasModule } from "./jaas-file.ts";
+import { KERBEROS_MODULE, readKerberosSettings } from "./kerberos-settings.ts";
+import type { KerberosSettings } from "./kerberos-settings.ts";
 import type { ReadTextFile } from "./read-text-file.ts";
 
 const FILE_KEY = "java.security.auth.login.config";
@@ -13,11 +15,22 @@ const FILE_KEY = "java.security.auth.login.config";
 const DIGEST_MODULE = "org.apache.zookeeper.server.auth.DigestLoginModule";
 const MODULES: readonly string[] = [
   DIGEST_MODULE,
+  KERBEROS_MODULE,
   "org.apache.kafka.common.security.plain.PlainLoginModule",
   "org.apache.kafka.common.security.scram.ScramLoginModule",
 ];
 
-/** Further inputs of `readSaslPasswords`. */
+/** How clients log in by SASL. As in ZooKeeper, a server has at most one mechanism. */
+export interface SaslSettings {
+  /** Passwords by user name; null when clients cannot use DIGEST-MD5. */
+  readonly saslPasswords: ReadonlyMap<string, string> | null;
+  /** Null when clients cannot use Kerberos. */
+  readonly kerberos: KerberosSettings | null;
+}
+
+const NO_SASL: SaslSettings = { saslPasswords: null, kerberos: null };
+
+/** Further inputs of `readSaslSettings`. */
 export interface SaslNeeds {
   /** Whether the configuration names the SASL provider. */
   readonly isWanted: boolean;
@@ -25,12 +38,12 @@ export interface SaslNeeds {
   readonly warnings: string[];
 }
 
-/** Returns passwords by user name, or null when clients cannot use SASL. @throws ConfigError */
-export function readSaslPasswords(
+/** @throws ConfigError */
+export function readSaslSettings(
   values: ConfigValues,
   readFile: ReadTextFile,
   { isWanted, warnings }: SaslNeeds,
-): ReadonlyMap<string, string> | null {
+): SaslSettings {
   const file = values.text(FILE_KEY);
   const section = values.text("sasl.serverconfig");
   if (file === null) {
@@ -40,7 +53,7 @@ export function readSaslPasswords(
     if (isWanted) {
       warnings.push(`${values.describeKey(FILE_KEY)}: is not set: no client can log in by SASL`);
     }
-    return null;
+    return NO_SASL;
   }
   const text = readFile(file);
   if (text === null) throw values.error(FILE_KEY, "a JAAS file that exists");
@@ -49,29 +62,34 @@ export function readSaslPasswords(
   if (modules === undefined) {
     if (section !== null) throw values.error("sasl.serverconfig", `a section of ${file}`);
     warnings.push(`${file}: no section '${name}': clients cannot use SASL`);
-    return null;
+    return NO_SASL;
   }
   const passwords = passwordsOf(modules, file);
+  const [kerberos, second] = modules.filter(({ className }) => className === KERBEROS_MODULE);
+  if (second !== undefined) {
+    const expected = `one Krb5LoginModule in '${name}' (its keytab may have several names)`;
+    throw new ConfigError({ file, line: second.line, expected });
+  }
+  if (kerberos !== undefined) {
+    if (passwords.size > 0) {
+      warnings.push(`${file}: the passwords in '${name}' have no effect: SASL uses Kerberos`);
+    }
+    return { ...NO_SASL, kerberos: readKerberosSettings(values, kerberos, file) };
+  }
   if (passwords.size === 0) {
     warnings.push(`${file}: no user_<name>="password" in '${name}': no client can log in by SASL`);
   }
   const superPassword = values.text("SASLAuthenticationProvider.superPassword");
   if (superPassword !== null && passwords.has("super")) passwords.set("super", superPassword);
-  return passwords;
+  return { ...NO_SASL, saslPasswords: passwords };
 }
 
 function passwordsOf(modules: readonly JaasModule[], file: string): Map<string, string> {
   const passwords = new Map<string, string>();
   for (const { className, options, line } of modules) {
     if (!MODULES.includes(className)) {
-      const isKerberos = className.endsWith(".Krb5LoginModule");
-      const reason = isKerberos ? " (Kerberos is not supported yet)" : "";
-      throw new ConfigError({
-        file,
-        line,
-        expected: `${DIGEST_MODULE}${reason}`,
-        found: className,
-      });
+      const expected = `${DIGEST_MODULE} or ${KERBEROS_MODULE}`;
+      throw new ConfigError({ file, line, expected, found: className });
     }
     for (const [key, password] of options) {
       if (key.startsWith("user_")) passwords.set(key.slice("user_".length), password);

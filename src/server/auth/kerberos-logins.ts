@@ -1,0 +1,110 @@
+/**
+ * Accepts the Kerberos logins of clients, and names their users (ZooKeeper 3.9
+ * `SaslServerCallbackHandler`). Only a server that is configured for Kerberos loads this file.
+ */
+import type { Clock } from "../../base/index.ts";
+import { ConfigError, applyPrincipalRules } from "../../config/index.ts";
+import type { KerberosSettings } from "../../config/index.ts";
+import {
+  GssapiAcceptor,
+  KerberosError,
+  Keytab,
+  Krb5Conf,
+  ReplayCache,
+  formatPrincipal,
+} from "../../kerberos/index.ts";
+import type { KeytabEntry, Principal } from "../../kerberos/index.ts";
+import type { SaslAcceptor } from "../../sasl/index.ts";
+import type { RateLimitedLog } from "../limits/index.ts";
+
+/** The service that ZooKeeper's clients ask for by default. */
+const SERVICE = "zookeeper";
+
+export class KerberosLogins {
+  readonly #settings: KerberosSettings;
+  readonly #clock: Clock;
+  readonly #complaints: RateLimitedLog;
+  readonly #keytab: Keytab;
+  readonly #replays = new ReplayCache();
+  /** The first parts of the names that tickets may be for. A keytab can hold other services too. */
+  readonly #services: readonly string[];
+  readonly #defaultRealm: string;
+  #keys: readonly KeytabEntry[];
+
+  /** @throws ConfigError when the keytab or the Kerberos configuration cannot be used. */
+  constructor(settings: KerberosSettings, clock: Clock, complaints: RateLimitedLog) {
+    this.#settings = settings;
+    this.#clock = clock;
+    this.#complaints = complaints;
+    this.#keytab = new Keytab(settings.keytab);
+    try {
+      const { principal, defaultRealm, configFile } = settings;
+      const own = principal === null ? null : this.#keytab.keysOf(principal).principal;
+      this.#services = [SERVICE, own?.parts[0] ?? SERVICE];
+      this.#keys = this.#readKeys();
+      const { realm } = own ?? this.#keys[0]!.principal;
+      this.#defaultRealm = defaultRealm ?? new Krb5Conf(configFile).defaultRealm ?? realm;
+    } catch (cause) {
+      if (!(cause instanceof KerberosError)) throw cause;
+      const expected = `files that Kerberos can use, but ${cause.message}`;
+      throw new ConfigError({ ...settings.place, key: "Krb5LoginModule", expected }, { cause });
+    }
+  }
+
+  /** Starts the login of one connection. */
+  begin(): SaslAcceptor {
+    return new GssapiAcceptor({
+      keys: () => this.#presentKeys(),
+      replays: this.#replays,
+      wallMs: () => this.#clock.wallMs(),
+      userOf: (client) => this.#userOf(client),
+    });
+  }
+
+  #readKeys(): readonly KeytabEntry[] {
+    const entries = this.#keytab.read();
+    const keys = entries.filter(({ principal }) =>
+      this.#services.includes(principal.parts[0] ?? ""),
+    );
+    if (keys.length > 0) return keys;
+    const { keytab, principal } = this.#settings;
+    const name = principal ?? `${SERVICE}/<host>`;
+    throw new KerberosError(`the keytab '${keytab}' has no AES key for ${name}`);
+  }
+
+  #presentKeys(): readonly KeytabEntry[] {
+    try {
+      this.#keys = this.#readKeys();
+    } catch (error) {
+      if (!(error instanceof KerberosError)) throw error;
+      const fields = { reason: error.message };
+      this.#complaints.warn("Cannot reload the keytab; the former keys stay in use", fields);
+    }
+    return this.#keys;
+  }
+
+  #userOf(client: Principal): string {
+    const { rules, removeHost, removeRealm } = this.#settings;
+    const { parts, realm } = client;
+    const name = formatPrincipal(client);
+    if (parts.length > 2 || ![...parts, realm].every(isPlain)) {
+      throw new KerberosError(`expected a principal as name[/host]@REALM, found ${name}`);
+    }
+    const short = applyPrincipalRules(rules, client, this.#defaultRealm);
+    if (short === null) {
+      const hint = `the default realm is ${this.#defaultRealm}`;
+      throw new KerberosError(`no rule of security.auth_to_local matches ${name} (${hint})`);
+    }
+    if (!isPlain(short)) {
+      const expected = "expected a name without '/' and '@'";
+      throw new KerberosError(`security.auth_to_local turns ${name} into '${short}': ${expected}`);
+    }
+    const host = removeHost || parts[1] === undefined ? "" : `/${parts[1]}`;
+    return `${short}${host}${removeRealm ? "" : `@${realm}`}`;
+  }
+}
+
+/** Whether a part of a name has no separator, with which it could pass for another name. */
+function isPlain(part: string): boolean {
+  return /^[^/@]+$/u.test(part);
+}

@@ -1,0 +1,149 @@
+import { rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { describe, expect, test, vi } from "vitest";
+import { formatProperty, parseServerConfig, readJvmFlags } from "../../../src/config/index.ts";
+import { GssapiInitiator } from "../../../src/kerberos/index.ts";
+import { nullLogger } from "../../../src/observe/index.ts";
+import { KerberosLogins } from "../../../src/server/auth/kerberos-logins.ts";
+import { checkSurroundings } from "../../../src/server/index.ts";
+import { RateLimitedLog } from "../../../src/server/limits/index.ts";
+import {
+  NOW_MS,
+  issue,
+  keytabOf,
+  named,
+  newEntry,
+  runLogin,
+} from "../../kerberos/support/realm.ts";
+import { temporaryFolder } from "../../support/temporary-folder.ts";
+
+const own = newEntry("zookeeper/zk1");
+const clock = { wallMs: () => NOW_MS, monotonicMs: () => 0 };
+
+/** `options` are added to those of the login module, and override them. */
+function server(settings: Record<string, string> = {}, { options = "", krb5 = "" } = {}) {
+  const dataDir = temporaryFolder();
+  const [keytab, conf] = [join(dataDir, "zk.keytab"), join(dataDir, "krb5.conf")];
+  writeFileSync(keytab, keytabOf(own));
+  writeFileSync(conf, krb5);
+  const jaas = `Server { com.sun.security.auth.module.Krb5LoginModule required
+    useKeyTab=true keyTab="${keytab}" principal="zookeeper/zk1" ${options}; };`;
+  const lines = Object.entries({ dataDir, clientPort: "2181", ...settings });
+  const config = parseServerConfig(
+    lines.map(([key, value]) => formatProperty(key, value)).join("\n"),
+    "zoo.cfg",
+    (file) => (file === "jaas" ? jaas : null),
+    readJvmFlags({
+      commandLine: ["java.security.auth.login.config=jaas", `java.security.krb5.conf=${conf}`],
+    }),
+  );
+  const complaints = new RateLimitedLog(nullLogger, clock);
+  const logins = new KerberosLogins(config.auth.kerberos!, clock, complaints);
+  const logIn = (client = named("alice"), service = own): string =>
+    runLogin(new GssapiInitiator(issue(service, { client }), NOW_MS), logins.begin());
+  return { config, keytab, logIn, warn: vi.spyOn(complaints, "warn") };
+}
+
+const withRules = (rules: string) => server({ "security.auth_to_local": rules });
+
+describe("the name of a user", () => {
+  test.each([
+    ["DEFAULT", "bob/web", "bob/web@A.TEST"],
+    ["RULE:[1:$1](al.*)s/^.*$/admin/ DEFAULT", "alice", "admin@A.TEST"],
+    ["RULE:[1:$1](al|ice)s/.*/admin/DEFAULT", "alice", "alice@A.TEST"],
+    ["RULE:[1:$1@$0](.*\\@\\QB.TEST\\E)s/@.*//", "bob@B.TEST", "bob@B.TEST"],
+    ["RULE:[1:one] RULE:[2:$2-$1]", "bob/web", "web-bob/web@A.TEST"],
+    ["RULE:[1:$1]s/b/x/", "bob", "xob@A.TEST"],
+    ["RULE:[1:$1]s/b/x/g", "bob", "xox@A.TEST"],
+    ["RULE:[1:$1]s/(b)(?<o>o)/${o}$1\\$$0/", "bob", "ob$bob@A.TEST"],
+  ])("%s turns %s into %s", (rules, client, user) => {
+    expect(withRules(rules).logIn(named(client))).toBe(user);
+  });
+
+  test.each([
+    ["DEFAULT", named("bob@B.TEST"), "no rule of security.auth_to_local matches bob@B.TEST"],
+    ["RULE:[2:$1]", named("bob"), "no rule"],
+    ["RULE:[1:$1@$0] DEFAULT", named("bob"), "expected a name without '/' and '@'"],
+    ["RULE:[1:$1]s/.*//", named("bob"), "into ''"],
+    ["DEFAULT", named("a/b/c"), "expected a principal as name[/host]@REALM"],
+    ["DEFAULT", { parts: ["bob/web"], realm: "A.TEST" }, "found bob\\/web@A.TEST"],
+  ])("%s refuses %j", (rules, client, reason) => {
+    expect(withRules(rules).logIn(client)).toContain(reason);
+  });
+
+  test.each([
+    ["true", "false", "bob@A.TEST"],
+    ["false", "true", "bob/web"],
+    ["true", "true", "bob"],
+    ["TRUE", "yes", "bob/web@A.TEST"],
+  ])("removing the host (%s) and the realm (%s) gives %s", (host, realm, user) => {
+    const { logIn } = server({
+      "kerberos.removeHostFromPrincipal": host,
+      "kerberos.removeRealmFromPrincipal": realm,
+    });
+    expect(logIn(named("bob/web"))).toBe(user);
+  });
+
+  test("DEFAULT means the default realm of krb5.conf", () => {
+    const { logIn } = server({}, { krb5: "[libdefaults]\ndefault_realm = B.TEST" });
+    expect(logIn(named("bob@B.TEST"))).toBe("bob@B.TEST");
+    expect(logIn()).toContain("(the default realm is B.TEST)");
+  });
+});
+
+describe("the keytab", () => {
+  test.each(["", 'principal="*"'])("counts with its present names of the service %s", (options) => {
+    const { keytab, logIn } = server({}, { options });
+    const added = [newEntry("zookeeper/zk1", 2), newEntry("zookeeper/all"), newEntry("host/zk1")];
+    writeFileSync(keytab, keytabOf(...added));
+    expect([own, ...added].map((service) => logIn(named("alice"), service))).toEqual([
+      expect.stringContaining("no AES key of the keytab opens"),
+      "alice@A.TEST",
+      "alice@A.TEST",
+      expect.stringContaining("found host/zk1@A.TEST"),
+    ]);
+  });
+
+  test("keeps its keys while it is damaged", () => {
+    const { keytab, logIn, warn } = server();
+    writeFileSync(keytab, keytabOf(own).subarray(0, 20));
+    expect(logIn()).toBe("alice@A.TEST");
+    expect(warn.mock.calls).toEqual([
+      [expect.stringContaining("Cannot reload"), { reason: expect.stringContaining(keytab) }],
+    ]);
+  });
+
+  test("is part of the check of a configuration", async () => {
+    const { config, keytab } = server();
+    rmSync(keytab);
+    await expect(checkSurroundings(config, clock)).rejects.toThrow(`'${keytab}' cannot be read`);
+  });
+});
+
+describe("the configuration", () => {
+  test.each([
+    ["useKeyTab=false", "jaas:1: Krb5LoginModule: expected useKeyTab=true and keyTab="],
+    ['principal=""', "expected principal="],
+    ['principal="zookeeper/zk2"', "no AES key for zookeeper/zk2, only for zookeeper/zk1@A.TEST"],
+    ["; com.sun.security.auth.module.Krb5LoginModule required", "jaas:2: expected one"],
+  ])("is refused with %s", (options, message) => {
+    expect(() => server({}, { options })).toThrow(message);
+  });
+
+  test.each([
+    ["DEFAULT, DEFAULT", "at ', DEFAULT'"],
+    ["RULE:[1:$2]", "zoo.cfg:3: security.auth_to_local: expected $0 to $1 in '$2'"],
+    ["RULE:[1:$1](a*+)", "not 'a*+'"],
+    ["RULE:[1:$1]([a-z&&b])", "not '[a-z&&b]'"],
+  ])("is refused with the rules %s", (rules, message) => {
+    expect(() => withRules(rules)).toThrow(message);
+  });
+
+  test("ignores passwords beside Kerberos, with a warning", () => {
+    const { auth, warnings } = server({}, { options: 'user_bob="green"' }).config;
+    expect(auth.saslPasswords).toBeNull();
+    expect(warnings).toContain(
+      "jaas: the passwords in 'Server' have no effect: SASL uses Kerberos",
+    );
+  });
+});
