@@ -18,6 +18,7 @@ import { MemberFollower } from "./follow-members.ts";
 import type { FollowParts } from "./follow-members.ts";
 import { readOnlyFallback } from "./read-only-fallback.ts";
 import { readNothing } from "./replies.ts";
+import { SaslTransport } from "./sasl-transport.ts";
 import { ServerList } from "./server-list.ts";
 import { SessionDriver } from "./session-driver.ts";
 import { SessionSignal } from "./session-signal.ts";
@@ -27,7 +28,7 @@ import { nodeTimers } from "./timers.ts";
 import { encodeData } from "./transaction.ts";
 import { nodeTransport, tlsTransport } from "./transport-node.ts";
 import type { Transport } from "./transport.ts";
-import { ZkError } from "./zk-error.ts";
+import { ZkError, isRefusedLogin } from "./zk-error.ts";
 
 /** Called with every new state of the session. */
 export type StateListener = (state: SessionState) => void;
@@ -80,7 +81,7 @@ export class Caller {
     this.#driver = new SessionDriver({
       timers,
       logger: this.#logger,
-      transport,
+      transport: this.#withLogin(transport, sessionOptions),
       servers: this.#servers,
       session: this.session,
       deliver: (effect) => this.#deliver(effect),
@@ -118,6 +119,7 @@ export class Caller {
     const cause = this.#driver.lastFailure;
     await this.close();
     signal?.throwIfAborted();
+    if (cause !== null && isRefusedLogin(cause)) throw cause;
     const last = cause === null ? "" : ` (the last attempt: ${cause.message})`;
     const reason =
       state === "connecting"
@@ -199,6 +201,18 @@ export class Caller {
       this.#driver.close();
       this.signal.check();
     });
+  }
+
+  /** Returns the transport for the session. Probes of servers need no login. */
+  #withLogin(transport: Transport, { connectTimeoutMs }: SessionOptions): Transport {
+    const { sasl, timers = nodeTimers } = this.#options;
+    if (sasl === undefined) return transport;
+    const logger = this.#logger;
+    const withLogin = new SaslTransport(sasl, { transport, timers, logger, connectTimeoutMs });
+    this.onState(() => {
+      if (this.session.hasEnded) withLogin.stop();
+    });
+    return withLogin;
   }
 
   #abandonOn<T>(signal: AbortSignal, call: Call<T>): void {

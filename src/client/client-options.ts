@@ -6,6 +6,7 @@ import type { Random } from "../base/index.ts";
 import type { Logger } from "../observe/index.ts";
 import { CreateMode, DEFAULT_JUTE_MAX_BYTES } from "../wire/index.ts";
 import type { Acl } from "../wire/index.ts";
+import type { SaslOptions } from "./sasl-mechanisms.ts";
 import type { Timers } from "./timers.ts";
 import type { TlsOptions } from "./transport-node.ts";
 import type { Transport } from "./transport.ts";
@@ -49,6 +50,8 @@ export interface ClientOptions {
   readonly readOnly?: boolean;
   /** Credentials for every connection, for example `{ scheme: "digest", auth: "user:pw" }`. */
   readonly auth?: readonly Credentials[];
+  /** Logs in on every connection, before any other request. @default without SASL */
+  readonly sasl?: SaslOptions;
   /**
    * The largest request, in bytes; should not exceed the servers' `jute.maxbuffer`.
    *

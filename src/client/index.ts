@@ -23,6 +23,7 @@ export type { ConnectString, ServerAddress } from "./connect-string.ts";
 export { EventStream } from "./event-stream.ts";
 export type { AclAndStat, ChildrenAndStat, ClientIdentity, DataAndStat } from "./replies.ts";
 export type { EnsembleConfig, MembershipChange } from "./reconfiguration.ts";
+export type { DigestLogin, KerberosLogin, SaslOptions } from "./sasl-mechanisms.ts";
 export type { SessionState } from "./session-request.ts";
 export type { Timers } from "./timers.ts";
 export type { CreateNode, NodeData, TransactionOp, TransactionResult } from "./transaction.ts";

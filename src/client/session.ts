@@ -41,7 +41,7 @@ import type {
 } from "./session-request.ts";
 import { SessionWatches } from "./session-watches.ts";
 import type { WatchKind, Watcher } from "./watch-table.ts";
-import { ZkError } from "./zk-error.ts";
+import { ZkError, isRefusedLogin } from "./zk-error.ts";
 import type { ZkErrorCode } from "./zk-error.ts";
 
 /** `idle`: no connection; `handshake`: no answer to ConnectRequest yet; `ended`: final. */
@@ -154,7 +154,7 @@ export class Session {
 
   /**
    * Handles the end of the connection, or a failure to open it. Writes that were sent fail with
-   * `connectionLoss`; the other requests wait for the next connection.
+   * `connectionLoss`; the other requests wait for the next connection. A refused login is final.
    */
   closed(cause: Error | null): void {
     if (this.#phase === "idle" || this.#phase === "ended") return;
@@ -171,6 +171,7 @@ export class Session {
       this.#settle(request, lostFailure(request, "connectionLoss", cause ?? undefined));
     }
     if (phase === "closing") this.#end("closed", "clientClosed");
+    else if (isRefusedLogin(cause)) this.#end("auth-failed", "authFailed");
     else if (phase === "active") this.#setState("disconnected");
   }
 

@@ -104,6 +104,11 @@ export class MultiError extends ZkError {
   }
 }
 
+/** Whether a connection ended because its login cannot succeed. */
+export function isRefusedLogin(cause: Error | null): boolean {
+  return cause instanceof ZkError && cause.code === "authFailed";
+}
+
 const retriableCodes: ReadonlySet<ZkErrorCode> = new Set<ZkErrorCode>([
   "connectionLoss",
   "operationTimeout",

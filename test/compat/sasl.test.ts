@@ -8,6 +8,7 @@ import { tmpdir } from "node:os";
 import path from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { connect } from "../../src/client/index.ts";
 import { JuteReader, JuteWriter, OpCode, Xid, writeAuthPacket } from "../../src/wire/index.ts";
 import { respond } from "../support/digest-md5-client.ts";
 import type { ResponseOptions } from "../support/digest-md5-client.ts";
@@ -203,6 +204,21 @@ await describeWithPeers(
         const ours = await java(`127.0.0.1:${ports.get(`${setup} ensemble`)}`, jaas);
         expect(ours).toEqual(await java(`127.0.0.1:${ports.get(`${setup} apache`)}`, jaas));
         expect(ours.at(-1)).not.toBe("done");
+      },
+    );
+
+    test.each(["plain", "tolerant", "strict"] as const)(
+      "Ensemble's client logs in to both with the right password only (setup: %s)",
+      async (setup) => {
+        for (const kind of ["ensemble", "apache"]) {
+          const logIn = (password: string) =>
+            connect(`127.0.0.1:${ports.get(`${setup} ${kind}`)}`, {
+              sasl: { mechanism: "digest-md5", user: "bob", password },
+            });
+          await using client = await logIn("bobsecret");
+          expect(await client.whoAmI()).toContainEqual({ scheme: "sasl", user: "bob" });
+          await expect(logIn("wrong")).rejects.toMatchObject({ code: "authFailed" });
+        }
       },
     );
 

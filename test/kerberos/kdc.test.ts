@@ -1,27 +1,16 @@
 /** KDCs that fail or answer wrongly. `test/compat/kerberos.test.ts` has a real one. */
-import { once } from "node:events";
-import { createServer } from "node:net";
-import type { AddressInfo, Socket } from "node:net";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, test } from "vitest";
 import { DerValue } from "../../src/kerberos/der-reader.ts";
 import * as der from "../../src/kerberos/der-writer.ts";
 import { askKdcs, errorCodeOf } from "../../src/kerberos/kdc-network.ts";
 import { requestTicket } from "../../src/kerberos/kdc-requests.ts";
 import { Usage } from "../../src/kerberos/key.ts";
 import { Message, seal, writeName } from "../../src/kerberos/records.ts";
+import { kdcThat } from "./support/fake-kdc.ts";
 import { NOW_MS, issue, named, newEntry } from "./support/realm.ts";
 
 const { signal } = new AbortController();
 const request = Buffer.from("request");
-
-async function kdcThat(answer: (socket: Socket) => unknown): Promise<string> {
-  const server = createServer((socket) => {
-    socket.on("error", () => socket.destroy()).once("data", () => answer(socket));
-  });
-  await once(server.listen(0, "127.0.0.1"), "listening");
-  onTestFinished(() => void server.close());
-  return `127.0.0.1:${(server.address() as AddressInfo).port}`;
-}
 
 function refusing(code: number): Promise<string> {
   const error = der.message(Message.error, { 6: der.integer(code) });
