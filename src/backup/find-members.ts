@@ -1,5 +1,6 @@
 /** Asks an ensemble where its members listen for learners. */
 import { connect, fixedSession } from "../client/index.ts";
+import type { ClientOptions } from "../client/index.ts";
 import { parseQuorumConfig } from "../wire/index.ts";
 import type { PeerAddress } from "../wire/index.ts";
 import { BackupError } from "./backup-error.ts";
@@ -11,9 +12,13 @@ const CONNECT_MS_MAX = 8000;
  * @param servers connection string of any members.
  * @throws ZkError when no server answers; BackupError when they are no ensemble.
  */
-export async function findMembers(servers: string): Promise<PeerAddress[]> {
+export async function findMembers(
+  servers: string,
+  access: Pick<ClientOptions, "auth" | "sasl" | "tls"> = {},
+): Promise<PeerAddress[]> {
   const client = await connect(servers, {
     ...fixedSession,
+    ...access,
     firstConnectTimeoutMs: CONNECT_MS_MAX,
   });
   try {

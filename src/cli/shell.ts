@@ -6,6 +6,9 @@
 import type { Command } from "commander";
 import { connect, fixedSession } from "../client/index.ts";
 import type { WatchEvent, Watcher } from "../client/index.ts";
+import { addAccessOptions } from "./access/access-options.ts";
+import type { Environment } from "./access/access-options.ts";
+import { readAccess } from "./access/read-access.ts";
 import { readTextLines } from "./read-text-lines.ts";
 import { listCommands } from "./shell/commands.ts";
 import { explainNoServer } from "./shell/explain-no-server.ts";
@@ -22,7 +25,9 @@ import { respellOptions } from "./shell/zkcli-options.ts";
 const NOTICE_MS = 2000;
 
 /** Dependencies of the command, which the process provides. */
-export type ShellDeps = ShellStreams;
+export interface ShellDeps extends ShellStreams {
+  readonly env: Environment;
+}
 
 interface ShellFlags {
   readonly server: string;
@@ -64,13 +69,15 @@ export function registerShell(program: Command, deps: ShellDeps): void {
       }
       if (outputError !== undefined) throw outputError;
     });
+  addAccessOptions(command);
   const parseOptions = command.parseOptions.bind(command);
   command.parseOptions = (words) => parseOptions(respellOptions(words));
 }
 
-function connectWith(flags: ShellFlags, { stderr }: ShellDeps): Connect {
+function connectWith(flags: ShellFlags, { stderr, env }: ShellDeps): Connect {
   const options = {
     ...fixedSession,
+    ...readAccess(flags, env),
     firstConnectTimeoutMs: parseMs("--timeout", flags.timeout),
     sessionTimeoutMs: parseMs("--session-timeout", flags.sessionTimeout),
     readOnly: flags.readOnly ?? false,
@@ -83,7 +90,7 @@ function connectWith(flags: ShellFlags, { stderr }: ShellDeps): Connect {
     try {
       return await connect(servers, options);
     } catch (error) {
-      throw await explainNoServer(error, servers);
+      throw await explainNoServer(error, servers, options);
     } finally {
       clearTimeout(notice);
     }

@@ -104,8 +104,8 @@ async function main(): Promise<void> {
   registerShell(program, process);
   registerRecover(program, { loadServerConfig, print });
   registerBackup(program, { clock: systemClock, print, stderr: process.stderr, onStopSignal });
-  const { stdin, stdout, stderr } = process;
-  registerSubtree(program, { clock: systemClock, stdin, stdout, stderr });
+  const { stdin, stdout, stderr, env } = process;
+  registerSubtree(program, { clock: systemClock, stdin, stdout, stderr, env });
   registerInspect(program, { print });
   program
     .command("version")

@@ -12,7 +12,7 @@ async function failureOf(...args: string[]): Promise<unknown> {
   };
   const clock = { monotonicMs: () => 0, wallMs: () => 0 };
   const program = new Command("ensemble");
-  registerSubtree(program, { ...streams, clock });
+  registerSubtree(program, { ...streams, clock, env: {} });
   return program.parseAsync(args, { from: "user" }).then(
     () => undefined,
     (error: unknown) => error,

@@ -2,10 +2,18 @@
  * Translates the options of zkCli, which have one hyphen and a word, into those of `ensemble
  * shell`. Only options before the command belong to the shell.
  */
+import { ACCESS_OPTIONS_WITH_VALUE } from "../access/access-options.ts";
 import { ShellError } from "./shell-error.ts";
 
 /** Options of `ensemble shell` whose value is the next word. */
-const withValue = ["-s", "--server", "-t", "--timeout", "--session-timeout"];
+const withValue = [
+  "-s",
+  "--server",
+  "-t",
+  "--timeout",
+  "--session-timeout",
+  ...ACCESS_OPTIONS_WITH_VALUE,
+];
 
 /** Returns the words after `ensemble shell`, with zkCli's options replaced. */
 export function respellOptions(words: readonly string[]): string[] {
@@ -25,7 +33,7 @@ export function respellOptions(words: readonly string[]): string[] {
       // This shell always waits for a connection.
       return respellOptions(words.slice(1));
     case "-client-configuration": {
-      const problem = "-client-configuration: TLS and SASL are not supported yet; use zkCli.sh";
+      const problem = "-client-configuration is not read: --help has the options for TLS and SASL";
       throw new ShellError("usage", `Cannot run shell: ${problem}`);
     }
     default: {

@@ -1,9 +1,10 @@
 /** Connects the commands for subtrees to an ensemble, with the identities that the user gives. */
-import { readFileSync } from "node:fs";
 import { SubtreeError } from "../../backup/index.ts";
 import { connect, fixedSession } from "../../client/index.ts";
-import type { Credentials, EnsembleClient } from "../../client/index.ts";
-import { FileError } from "../../files/index.ts";
+import type { EnsembleClient } from "../../client/index.ts";
+import type { Environment } from "../access/access-options.ts";
+import { readAccess, readIdentity } from "../access/read-access.ts";
+import type { Access } from "../access/read-access.ts";
 import { explainNoServer } from "../shell/explain-no-server.ts";
 
 const BYTES_MAX = 1024 ** 3;
@@ -13,16 +14,18 @@ export interface ConnectFlags {
   readonly timeout: string;
   readonly sessionTimeout: string;
   readonly auth?: readonly string[];
-  readonly authFile?: string;
 }
 
-/** @throws SubtreeError `usage` for a wrong option; ZkError when no server accepts the client. */
-export async function connectByFlags(flags: ConnectFlags): Promise<EnsembleClient> {
+/** @throws SubtreeError or AccessError for a wrong option; ZkError when it gets no session. */
+export async function connectByFlags(
+  flags: ConnectFlags,
+  env: Environment,
+): Promise<EnsembleClient> {
   const options = {
     ...fixedSession,
     firstConnectTimeoutMs: readMs("--timeout", flags.timeout),
     sessionTimeoutMs: readMs("--session-timeout", flags.sessionTimeout),
-    auth: readCredentials(flags),
+    ...accessOf(flags, env),
     // The servers' own limit (`jute.maxbuffer`) decides.
     requestBytesMax: BYTES_MAX,
     replyBytesMax: BYTES_MAX,
@@ -31,7 +34,7 @@ export async function connectByFlags(flags: ConnectFlags): Promise<EnsembleClien
   try {
     return await connect(flags.server, options);
   } catch (error) {
-    throw await explainNoServer(error, flags.server);
+    throw await explainNoServer(error, flags.server, options);
   }
 }
 
@@ -40,23 +43,9 @@ function readMs(option: string, text: string): number {
   throw new SubtreeError("usage", `${option} is '${text}': expected milliseconds`);
 }
 
-function readCredentials({ auth = [], authFile }: ConnectFlags): Credentials[] {
-  const given = auth.map((text) => readIdentity("--auth", text));
-  if (authFile === undefined) return given;
-  let text: string;
-  try {
-    text = readFileSync(authFile, "utf8");
-  } catch (error) {
-    throw FileError.from(error, "read", authFile);
-  }
-  const lines = text.split(/\r?\n/u).filter((line) => line !== "");
-  return [...given, ...lines.map((line) => readIdentity(`A line of '${authFile}'`, line))];
-}
-
-/** The message leaves out the text, which may be a password. */
-function readIdentity(place: string, text: string): Credentials {
-  const [, scheme, auth] = /^(\w+):(.+)$/su.exec(text) ?? [];
-  if (scheme !== undefined && auth !== undefined) return { scheme, auth };
-  const expected = "expected scheme:credentials, such as digest:user:password";
-  throw new SubtreeError("usage", `${place} is no identity: ${expected}`);
+/** Returns the access that the shared options and `--auth` give. */
+export function accessOf(flags: ConnectFlags, env: Environment): Access {
+  const given = (flags.auth ?? []).map((text) => readIdentity("--auth", text));
+  const access = readAccess(flags, env);
+  return { ...access, auth: [...given, ...access.auth] };
 }

@@ -18,7 +18,7 @@ import { formatHex, pathProblem } from "../../wire/index.ts";
 import { chooseEnsemble } from "../backup/choose-ensemble.ts";
 import { readTarget } from "../backup/run-restore.ts";
 import type { RestoreFlags } from "../backup/run-restore.ts";
-import { connectByFlags } from "./connect.ts";
+import { accessOf, connectByFlags } from "./connect.ts";
 import type { ConnectFlags } from "./connect.ts";
 import { Progress } from "./progress.ts";
 import type { SubtreeDeps } from "./subtree-deps.ts";
@@ -74,7 +74,7 @@ function checkRoot(root: string): void {
 }
 
 async function readByClient(root: string, flags: ExportFlags, deps: SubtreeDeps): Promise<Subtree> {
-  const client = await connectByFlags(flags);
+  const client = await connectByFlags(flags, deps.env);
   const progress = new Progress(deps.stderr, () => deps.clock.monotonicMs());
   try {
     const timeMs = deps.clock.wallMs();
@@ -90,13 +90,14 @@ async function readByClient(root: string, flags: ExportFlags, deps: SubtreeDeps)
 async function readExact(
   root: string,
   flags: ExportFlags,
-  { clock }: SubtreeDeps,
+  { clock, env }: SubtreeDeps,
 ): Promise<Subtree> {
   const { server, id } = flags;
   const { chroot } = parseConnectString(server);
   if (!/^[1-9]\d{0,14}$/u.test(id)) {
     throw new SubtreeError("usage", `--id is '${id}': expected a whole number from 1`);
   }
+  const access = accessOf(flags, env);
   const folder = await mkdtemp(path.join(tmpdir(), "ensemble-export-"));
   try {
     const store = new FolderStore(folder);
@@ -105,7 +106,7 @@ async function readExact(
       name: "live",
       sid: BigInt(id),
       clock,
-      findMembers: () => findMembers(server),
+      findMembers: () => findMembers(server, access),
     });
     const place = root === "/" ? chroot || "/" : chroot + root;
     const subtree = await exportFromArchive(store, ensemble, place, { kind: "latest" });

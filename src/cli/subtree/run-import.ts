@@ -39,7 +39,7 @@ export async function runImport(
     deletesExtra: flags.deleteExtra === true,
     raiseMax,
   };
-  const client = await connectByFlags(flags);
+  const client = await connectByFlags(flags, deps.env);
   const progress = new Progress(deps.stderr, () => deps.clock.monotonicMs());
   try {
     const call = { client, subtree, options };

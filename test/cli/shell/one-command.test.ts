@@ -9,7 +9,7 @@ import { registerShell } from "../../../src/cli/index.ts";
 async function runShell(...words: string[]): Promise<string> {
   const program = new Command("ensemble").version("1.2.3");
   const [stdin, stdout, stderr] = [new PassThrough(), new PassThrough(), new PassThrough()];
-  registerShell(program, { stdin, stdout, stderr });
+  registerShell(program, { stdin, stdout, stderr, env: {} });
   const flags = ["--server", "127.0.0.1:1", "--timeout", "1"];
   await program.parseAsync(["shell", ...flags, ...words], { from: "user" });
   stdout.end();

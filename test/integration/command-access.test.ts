@@ -1,0 +1,72 @@
+/** The commands that are clients, against a server that requires TLS and a SASL login. */
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { PassThrough } from "node:stream";
+import { text } from "node:stream/consumers";
+import { Command } from "commander";
+import { expect, test } from "vitest";
+import { registerShell, registerSubtree } from "../../src/cli/index.ts";
+import { systemClock } from "../../src/main/system-clock.ts";
+import { TestAuthority, pkcs12Of } from "../support/certificates.ts";
+import { temporaryFolder } from "../support/temporary-folder.ts";
+import { startInProcess } from "./support/in-process-server.ts";
+
+const authority = new TestAuthority();
+const own = authority.issue({ subject: { CN: "server" }, addresses: ["127.0.0.1"] });
+const client = authority.issue({ subject: { CN: "client" } });
+const files = {
+  ca: authority.credentials.cert,
+  server: own.key + own.cert,
+  ...client,
+  both: client.key + client.cert,
+  p12: pkcs12Of(client.key, [client.cert], "blue"),
+  wrong: "red\n",
+  jaas: 'Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_bob="green"; };',
+};
+const env = { ENSEMBLE_SASL_PASSWORD: "green", ENSEMBLE_TLS_PASSWORD: "blue" };
+
+/** Starts the server. In the lines that `run` takes, `@name` stands for one of the files. */
+async function start() {
+  const folder = temporaryFolder();
+  for (const [name, content] of Object.entries(files)) writeFileSync(join(folder, name), content);
+  const { server } = await startInProcess(`secureClientPort=0
+secureClientPortAddress=127.0.0.1
+admin.enableServer=false
+ssl.keyStore.location=${folder}/server
+ssl.trustStore.location=${folder}/ca
+ssl.hostnameVerification=false
+authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider
+java.security.auth.login.config=${folder}/jaas
+sessionRequireClientSASLAuth=true`);
+  const address = `127.0.0.1:${server.secureClientPort}`;
+  const run = async (command: string, line: string): Promise<string> => {
+    const [stdin, stdout, stderr] = [new PassThrough(), new PassThrough(), new PassThrough()];
+    const program = new Command("ensemble").exitOverride();
+    const deps = { stdin, stdout, stderr, env, clock: systemClock };
+    registerShell(program, deps);
+    registerSubtree(program, deps);
+    const words = `${command} --tls-ca @ca --sasl-user bob -s ${address} -t 40000 ${line}`;
+    const args = words.split(" ").map((word) => word.replace("@", `${folder}/`));
+    await program.parseAsync(args, { from: "user" });
+    return text(stdout.end());
+  };
+  return { run };
+}
+
+test("shell, export and import use a certificate in each form, and a password", async () => {
+  const { run } = await start();
+  const who = await run("shell", "--tls-cert @both -waitforconnection whoami");
+  expect(who.split("\n")).toEqual(expect.arrayContaining(["sasl: bob", "x509: CN=client"]));
+  await run("shell", "--tls-cert @both create /a hello sasl:bob:cdrwa");
+  await run("export", "--tls-cert @cert --tls-key @key /a -o @export");
+  await run("import", "--tls-cert @p12 @export --to /b");
+  expect(await run("shell", "--tls-cert @both --tls-server-name server get /b")).toBe("hello\n");
+});
+
+test("a wrong password is reported", async () => {
+  const { run } = await start();
+  const wrong = "--tls-cert @both --sasl-password-file @wrong";
+  const reason = "the server refused the password of 'bob'";
+  await expect(run("shell", `${wrong} ls /`)).rejects.toThrow(reason);
+  await expect(run("export", `${wrong} --exact /`)).rejects.toThrow(reason);
+});
