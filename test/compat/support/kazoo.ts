@@ -6,12 +6,14 @@
 import path from "node:path";
 import { installOnce, isCached } from "./cache.ts";
 import { requireTools } from "./missing-tools.ts";
+import type { ToolName } from "./missing-tools.ts";
 import { runCommand } from "./run-command.ts";
 import type { CommandResult } from "./run-command.ts";
 
 const KAZOO_VERSION = "2.11.0";
 /** The version that kazoo's `sasl` extra requires. */
 const PURE_SASL_VERSION = "0.6.2";
+const KERBEROS_VERSION = "1.3.1";
 const ENTRY = `kazoo-${KAZOO_VERSION}-sasl-${PURE_SASL_VERSION}`;
 const INSTALL_TIMEOUT_MS = 180_000;
 const SCRIPT_TIMEOUT_MS = 60_000;
@@ -28,17 +30,27 @@ export interface Kazoo {
  * @throws MissingToolError when python3 is missing, or pip or venv for the first installation.
  */
 export async function installKazoo(): Promise<Kazoo> {
-  if (isCached(ENTRY)) {
+  return install(ENTRY, [], []);
+}
+
+/** Like {@link installKazoo}, with the binding to MIT's library, which pip compiles. */
+export async function installKerberosKazoo(): Promise<Kazoo> {
+  const entry = `${ENTRY}-kerberos-${KERBEROS_VERSION}`;
+  return install(entry, [`kerberos==${KERBEROS_VERSION}`], ["gcc", "libkrb5", "pythonHeaders"]);
+}
+
+async function install(entry: string, extras: string[], tools: ToolName[]): Promise<Kazoo> {
+  if (isCached(entry)) {
     requireTools("run kazoo", ["python3"]);
   } else {
-    requireTools("install kazoo", ["python3", "venv", "pip"]);
+    requireTools("install kazoo", ["python3", "venv", "pip", ...tools]);
   }
-  const folder = await installOnce(ENTRY, async (building) => {
+  const folder = await installOnce(entry, async (building) => {
     const options = { timeoutMs: INSTALL_TIMEOUT_MS };
     await runCommand("python3", ["-m", "venv", building], options);
     const pip = ["-m", "pip", "install", "--quiet", "--disable-pip-version-check"];
     const packages = [`kazoo==${KAZOO_VERSION}`, `pure-sasl==${PURE_SASL_VERSION}`];
-    await runCommand(pythonOf(building), [...pip, ...packages], options);
+    await runCommand(pythonOf(building), [...pip, ...packages, ...extras], options);
   });
   return { version: KAZOO_VERSION, python: pythonOf(folder) };
 }

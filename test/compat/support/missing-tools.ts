@@ -23,6 +23,12 @@ const TOOLS = {
     probe: ["gcc", "-fsyntax-only", "-include", "zookeeper/zookeeper.h", "-xc", "/dev/null"],
     hint: "ZooKeeper's C client (the libzookeeper-mt-dev package)",
   },
+  kdc: {
+    probe: ["which", "krb5kdc", "kdb5_util", "kadmin.local", "kinit"],
+    hint: "MIT Kerberos (the krb5-kdc, krb5-admin-server and krb5-user packages)",
+  },
+  libkrb5: { probe: ["krb5-config", "--version"], hint: "krb5-config (the libkrb5-dev package)" },
+  pythonHeaders: { probe: ["python3-config", "--includes"], hint: "the python3-dev package" },
   npm: { probe: ["npm", "--version"], hint: "npm" },
   go: { probe: ["go", "version"], hint: "go (version 1.19 or later)" },
 } as const;
