@@ -18,8 +18,8 @@ export type {
   RequestOptions,
   WatchOptions,
 } from "./client-options.ts";
-export { DEFAULT_CLIENT_PORT, formatServer, parseConnectString } from "./connect-string.ts";
-export type { ConnectString, ServerAddress } from "./connect-string.ts";
+export { formatServer, parseConnectString } from "./connect-string.ts";
+export type { ServerAddress } from "./connect-string.ts";
 export { EventStream } from "./event-stream.ts";
 export type { AclAndStat, ChildrenAndStat, ClientIdentity, DataAndStat } from "./replies.ts";
 export type { EnsembleConfig, MembershipChange } from "./reconfiguration.ts";

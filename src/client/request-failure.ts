@@ -2,8 +2,9 @@
  * Errors that the session itself creates, as opposed to errors in a server's reply. They show what
  * users need to know most: whether the request may have been carried out.
  */
-import { OpCode } from "../wire/index.ts";
-import type { AuthEntry, SessionRequest } from "./session-request.ts";
+import { OpCode, WireError } from "../wire/index.ts";
+import type { RequestQueue } from "./request-queue.ts";
+import type { AuthEntry, SessionEffect, SessionRequest } from "./session-request.ts";
 import { ZkError } from "./zk-error.ts";
 import type { ZkErrorCode } from "./zk-error.ts";
 
@@ -20,7 +21,7 @@ const readOps: ReadonlySet<number> = new Set([
 ]);
 
 /** Whether a request changes nothing, so that it can be sent again. */
-export function isRead(request: SessionRequest): boolean {
+function isRead(request: SessionRequest): boolean {
   return readOps.has(request.op);
 }
 
@@ -30,9 +31,30 @@ export function failureOf(request: SessionRequest, code: ZkErrorCode, cause?: un
 }
 
 /** Creates the error of a request that was sent and gets no reply: a write may have happened. */
-export function lostFailure(request: SessionRequest, code: ZkErrorCode, cause?: unknown): ZkError {
+function lostFailure(request: SessionRequest, code: ZkErrorCode, cause?: unknown): ZkError {
   const outcomeUnknown = !isRead(request);
   return ZkError.withCode(code, request.action, { path: request.path, cause, outcomeUnknown });
+}
+
+/** Fails the requests of a lost connection, except the reads that the next one can repeat. */
+export function failSent(queue: RequestQueue, cause: Error | null): SessionEffect[] {
+  // A reply that could not be read would end the next connection, too.
+  const isUnreadable = cause instanceof ZkError && cause.cause instanceof WireError;
+  return queue
+    .takeSent((request) => !isUnreadable && isRead(request))
+    .map((request) => failed(request, lostFailure(request, "connectionLoss", cause ?? undefined)));
+}
+
+/** Fails all requests, in their order. */
+export function failAll(queue: RequestQueue, code: ZkErrorCode): SessionEffect[] {
+  return [
+    ...queue.takeSent(() => false).map((request) => failed(request, lostFailure(request, code))),
+    ...queue.takeWaiting().map((request) => failed(request, failureOf(request, code))),
+  ];
+}
+
+function failed(request: SessionRequest, failure: ZkError): SessionEffect {
+  return { type: "settled", request, failure };
 }
 
 /** Creates the error of a request that waited `waitedMs` for a connection. */

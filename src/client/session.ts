@@ -27,7 +27,7 @@ import {
 import type { ReplyHeader } from "../wire/index.ts";
 import { Credentials } from "./credentials.ts";
 import { Heartbeat } from "./heartbeat.ts";
-import { authFailure, failureOf, isRead, lostFailure, overdueFailure } from "./request-failure.ts";
+import { authFailure, failAll, failSent, failureOf, overdueFailure } from "./request-failure.ts";
 import { RequestQueue } from "./request-queue.ts";
 import { RequestWriter } from "./request-writer.ts";
 import { SessionLease } from "./session-lease.ts";
@@ -165,11 +165,7 @@ export class Session {
     this.#writer.discard();
     this.#credentials.disconnected();
     this.#watches.disconnected();
-    // A reply that could not be read would end the next connection, too.
-    const mayRepeat = cause instanceof ZkError && cause.cause instanceof WireError ? never : isRead;
-    for (const request of this.#queue.takeSent(mayRepeat)) {
-      this.#settle(request, lostFailure(request, "connectionLoss", cause ?? undefined));
-    }
+    this.#effects = this.#effects.concat(failSent(this.#queue, cause));
     if (phase === "closing") this.#end("closed", "clientClosed");
     else if (isRefusedLogin(cause)) this.#end("auth-failed", "authFailed");
     else if (phase === "active") this.#setState("disconnected");
@@ -389,16 +385,6 @@ export class Session {
     return this.#state === "auth-failed" ? "authFailed" : "clientClosed";
   }
 
-  /** Fails all requests. */
-  #failAll(code: ZkErrorCode): void {
-    for (const request of this.#queue.takeSent(never)) {
-      this.#settle(request, lostFailure(request, code));
-    }
-    for (const request of this.#queue.takeWaiting()) {
-      this.#settle(request, failureOf(request, code));
-    }
-  }
-
   #settle(request: SessionRequest, failure: ZkError | null): void {
     this.#effects.push({ type: "settled", request, failure });
   }
@@ -417,7 +403,7 @@ export class Session {
     this.#sessionId = 0n;
     this.#password = Buffer.alloc(16);
     this.lease.ended();
-    this.#failAll("sessionExpired");
+    this.#effects = this.#effects.concat(failAll(this.#queue, "sessionExpired"));
     if (this.#phase !== "idle") this.#disconnect("the session is expired");
   }
 
@@ -426,7 +412,7 @@ export class Session {
     this.#phase = "ended";
     this.#writer.discard();
     this.lease.ended();
-    this.#failAll(code);
+    this.#effects = this.#effects.concat(failAll(this.#queue, code));
     for (const entry of this.#credentials.takeAll()) {
       this.#effects.push({ type: "auth", entry, failure: authFailure(entry, code) });
     }
@@ -439,8 +425,4 @@ export class Session {
     this.#state = state;
     this.#effects.push({ type: "state", state });
   }
-}
-
-function never(): boolean {
-  return false;
 }
