@@ -29,6 +29,7 @@ export type { Timers } from "./timers.ts";
 export type { CreateNode, NodeData, TransactionOp, TransactionResult } from "./transaction.ts";
 export { Transaction } from "./transaction-builder.ts";
 export type { CreateInTransaction } from "./transaction-builder.ts";
+export { plainSocketError } from "./transport-node.ts";
 export type { TlsOptions } from "./transport-node.ts";
 export type { Transport, TransportConnection, TransportHandlers } from "./transport.ts";
 export type { RemovableWatches } from "./watch-removal.ts";

@@ -77,6 +77,12 @@ function shuffle(found: readonly LookupAddress[]): LookupAddress[] {
     .map(({ address }) => address);
 }
 
+/** Shortens an error of OpenSSL to its reason. Returns any other error as it is. */
+export function plainSocketError(error: Error): Error {
+  if (!("library" in error && "reason" in error)) return error;
+  return new Error(`TLS failed: ${String(error.reason)}`, { cause: error });
+}
+
 function wire(
   socket: Socket,
   opened: "connect" | "secureConnect",
@@ -93,7 +99,7 @@ function wire(
     if (!isDone) handlers.received(chunk);
   });
   socket.on("error", (error) => {
-    cause = error;
+    cause = plainSocketError(error);
   });
   socket.on("close", () => {
     if (isDone) return;

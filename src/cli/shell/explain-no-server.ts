@@ -4,7 +4,7 @@
  */
 import { connect } from "node:net";
 import { connect as connectTls } from "node:tls";
-import { ZkError, formatServer, parseConnectString } from "../../client/index.ts";
+import { ZkError, formatServer, parseConnectString, plainSocketError } from "../../client/index.ts";
 import type { ClientOptions, ServerAddress, TlsOptions } from "../../client/index.ts";
 
 const ANSWER_MS_MAX = 2000;
@@ -29,7 +29,7 @@ export async function explainNoServer(
 /** Returns the state of a server, as text that follows its name. */
 async function stateOf(server: ServerAddress, tls?: TlsOptions): Promise<string> {
   const answer = await askServer(server, tls);
-  if (answer instanceof Error) return `cannot be reached: ${answer.message.trim()}`;
+  if (answer instanceof Error) return `cannot be reached: ${answer.message}`;
   if (/not currently serving/u.test(answer)) {
     return "runs but has no quorum: it waits for other servers";
   }
@@ -51,7 +51,7 @@ function askServer({ host, port }: ServerAddress, tls?: TlsOptions): Promise<str
       answer += text;
     });
     socket.on("error", (error: Error) => {
-      failure = error;
+      failure = plainSocketError(error);
     });
     socket.on("close", () => {
       resolve(answer === "" ? (failure ?? "") : answer);
