@@ -6,7 +6,8 @@ import { seededRandom } from "../base/index.ts";
 import type { Random } from "../base/index.ts";
 import { nullLogger } from "../observe/index.ts";
 import type { Logger } from "../observe/index.ts";
-import { JuteWriter, OpCode } from "../wire/index.ts";
+import { JuteWriter, OpCode, openAcl } from "../wire/index.ts";
+import type { Acl } from "../wire/index.ts";
 import { Call } from "./call.ts";
 import type { CallParts } from "./call.ts";
 import { Chroot } from "./chroot.ts";
@@ -39,6 +40,7 @@ export type CallWithoutBody<T> = Omit<CallParts<T>, "body">;
 /** Makes calls over one session. */
 export class Caller {
   readonly chroot: Chroot;
+  readonly defaultAcl: readonly Acl[];
   readonly session: Session;
   readonly signal: SessionSignal;
   readonly #connectString: string;
@@ -64,6 +66,7 @@ export class Caller {
     this.#options = options;
     this.#logger = options.logger ?? nullLogger;
     this.chroot = new Chroot(chroot);
+    this.defaultAcl = options.defaultAcl ?? openAcl;
     const sessionOptions = sessionOptionsOf(options, servers.length);
     this.session = new Session(sessionOptions);
     const timers = options.timers ?? nodeTimers;

@@ -50,6 +50,8 @@ export interface ClientOptions {
   readonly readOnly?: boolean;
   /** Credentials for every connection, for example `{ scheme: "digest", auth: "user:pw" }`. */
   readonly auth?: readonly Credentials[];
+  /** For nodes that are created without an ACL, as by recipes. @default open to everybody */
+  readonly defaultAcl?: readonly Acl[];
   /** Logs in on every connection, before any other request. @default without SASL */
   readonly sasl?: SaslOptions;
   /**
@@ -133,7 +135,7 @@ export interface WatchOptions extends RequestOptions {
 export interface CreateOptions extends RequestOptions {
   /** @default "persistent" */
   readonly mode?: CreateModeName;
-  /** @default everybody may do everything */
+  /** @default the client's `defaultAcl` */
   readonly acl?: readonly Acl[];
   /**
    * Creates missing parents in this mode. Containers are deleted when they have been emptied.

@@ -339,7 +339,7 @@ export class EnsembleClient implements AsyncDisposable {
     ops: readonly TransactionOp[],
     options: RequestOptions = {},
   ): Promise<TransactionResult[]> {
-    const encoded = encodeTransaction(ops, this.#caller.chroot);
+    const encoded = encodeTransaction(ops, this.#caller);
     const parts = { op: OpCode.multi, action: "commit multi", read: readMultiResponse };
     const results = await this.#caller.call(parts, options, (writer) => {
       writeMultiRequest(writer, encoded);
@@ -425,7 +425,7 @@ export class EnsembleClient implements AsyncDisposable {
   ): Promise<{ path: string; stat: Stat | null }> {
     const { chroot } = this.#caller;
     const node = { ...options, type: "create" as const, path, data };
-    const { type, request } = encodeCreate(node, chroot, wantsStat);
+    const { type, request } = encodeCreate(node, this.#caller, wantsStat);
     const read = (reader: JuteReader): { path: string; stat: Stat | null } => {
       const made = chroot.toClient(reader.readRequiredString("created path"));
       return { path: made, stat: type === OpCode.create ? null : readStat(reader) };

@@ -7,7 +7,7 @@ import type { NodeData, TransactionOp, TransactionResult } from "./transaction.t
 export interface CreateInTransaction {
   /** @default "persistent" */
   readonly mode?: CreateModeName;
-  /** @default everybody may do everything */
+  /** @default the client's `defaultAcl` */
   readonly acl?: readonly Acl[];
   readonly ttlMs?: number;
 }

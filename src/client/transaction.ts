@@ -2,7 +2,7 @@
  * The operations of a multi as users write them, and their conversion to and from the protocol's
  * form. Single creates use the same code, so that both choose opcode and flags in the same way.
  */
-import { CreateMode, ErrorCode, OpCode, openAcl, pathProblem } from "../wire/index.ts";
+import { CreateMode, ErrorCode, OpCode, pathProblem } from "../wire/index.ts";
 import type { Acl, CreateOp, CreateRequest, MultiOp, MultiResult, Stat } from "../wire/index.ts";
 import type { Chroot } from "./chroot.ts";
 import type { CreateModeName } from "./client-options.ts";
@@ -36,10 +36,17 @@ export type TransactionOp =
 
 /** The result of the operation at the same index. */
 export type TransactionResult =
-  | { readonly type: "create"; readonly path: string; readonly stat: Stat }
+  /** `stat` is null when the server sends none, as older ZooKeeper servers do. */
+  | { readonly type: "create"; readonly path: string; readonly stat: Stat | null }
   | { readonly type: "setData"; readonly stat: Stat }
   | { readonly type: "delete" }
   | { readonly type: "check" };
+
+/** What a client adds to the nodes that its callers name. */
+interface NodeDefaults {
+  readonly chroot: Chroot;
+  readonly defaultAcl: readonly Acl[];
+}
 
 /** Returns the bytes of a node's data. */
 export function encodeData(data: NodeData): Buffer | null {
@@ -65,7 +72,7 @@ export function checkPath(action: string, path: string): void {
  */
 export function encodeCreate(
   node: CreateNode,
-  chroot: Chroot,
+  { chroot, defaultAcl }: NodeDefaults,
   wantsStat: boolean,
 ): { readonly type: CreateOp; readonly request: CreateRequest } {
   const mode = node.mode ?? "persistent";
@@ -84,7 +91,7 @@ export function encodeCreate(
   const request = {
     path: isSequential ? chroot.toServerPrefix(path) : chroot.toServer(path),
     data: node.data === undefined ? Buffer.alloc(0) : encodeData(node.data),
-    acl: node.acl ?? openAcl,
+    acl: node.acl ?? defaultAcl,
     flags: CreateMode[mode],
     ttlMs,
   };
@@ -92,11 +99,14 @@ export function encodeCreate(
 }
 
 /** Converts the operations of a multi to the protocol's form. @throws ZkError `badArguments` */
-export function encodeTransaction(ops: readonly TransactionOp[], chroot: Chroot): MultiOp[] {
+export function encodeTransaction(
+  ops: readonly TransactionOp[],
+  defaults: NodeDefaults,
+): MultiOp[] {
   return ops.map((op): MultiOp => {
-    if (op.type === "create") return encodeCreate(op, chroot, true);
+    if (op.type === "create") return encodeCreate(op, defaults, true);
     checkPath(op.type, op.path);
-    const path = chroot.toServer(op.path);
+    const path = defaults.chroot.toServer(op.path);
     const version = op.version ?? -1;
     if (op.type === "setData") {
       return { type: OpCode.setData, request: { path, data: encodeData(op.data), version } };
@@ -123,8 +133,12 @@ export function decodeTransaction(
   }
   return results.map((result, index) => {
     const op = ops[index];
-    if (op?.type === "create" && result.type === OpCode.create2) {
-      return { type: "create", path: chroot.toClient(result.path), stat: result.stat };
+    if (
+      op?.type === "create" &&
+      (result.type === OpCode.create2 || result.type === OpCode.create)
+    ) {
+      const stat = result.type === OpCode.create2 ? result.stat : null;
+      return { type: "create", path: chroot.toClient(result.path), stat };
     }
     if (op?.type === "setData" && result.type === OpCode.setData) {
       return { type: "setData", stat: result.stat };

@@ -2,7 +2,7 @@
  * Our recipes on the same paths as Curator's and kazoo's, on Ensemble and on ZooKeeper servers. A
  * token is valid while its node exists; the checker asks the servers for that at each new holder.
  */
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import {
   Barrier,
   Counter,
@@ -18,6 +18,7 @@ import type { EnsembleClient } from "../../src/index.ts";
 import { inAnySession } from "../../src/recipes/patience.ts";
 import { eventually } from "../integration/support/test-ensemble.ts";
 import { freezeProcess } from "../support/freeze-process.ts";
+import { installApacheZooKeeper } from "./support/apache-zookeeper.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
 import { recipePrograms, startRecipePeer } from "./support/recipe-peer.ts";
 import type { RecipePeer } from "./support/recipe-peer.ts";
@@ -267,3 +268,22 @@ for (const kind of ["ensemble", "apache"] as const) {
     });
   });
 }
+
+await describeWithPeers("Recipes on ZooKeeper 3.5", [() => installApacheZooKeeper("3.5")], () => {
+  test("work although transactions return no stat for what they create", async () => {
+    const old = await ServerGroup.layOut(1);
+    onTestFinished(() => old.remove());
+    await old.start("apache-3.5");
+    await using own = await connect(old.connectString);
+    expect(await own.transaction().create("/a").commit()).toEqual([
+      { type: "create", path: "/a", stat: null },
+    ]);
+    expect(await new Semaphore(own, "/permits", 1).run(() => new Counter(own, "/n").add())).toBe(
+      1n,
+    );
+    const queue = new Queue(own, "/queue");
+    await queue.put("a");
+    await (await queue.take()).done();
+    expect(await queue.size()).toBe(0);
+  });
+});

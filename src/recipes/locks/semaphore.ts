@@ -180,20 +180,17 @@ export class Semaphore {
   ): Promise<CreatedNode | null> {
     try {
       const transaction = turn.transaction().create(path, this.#id, { mode: "ephemeral" });
-      const [, node] = await transaction.commit(optionsOf(signal));
-      return node;
+      await transaction.commit(optionsOf(signal));
     } catch (error) {
-      if (hasCode(error, "nodeExists")) {
-        // An earlier attempt was carried out, but its reply was lost.
-        const stat = await this.#client.exists(path, optionsOf(signal));
-        return stat && { path, stat };
-      }
       if (error instanceof MultiError && error.code === "noNode") {
         if (error.failedIndex === 0) return null;
         await this.#makeFolder(signal);
         return this.#create(turn, path, signal);
       }
-      throw error;
+      // The node exists if an earlier attempt was carried out, but its reply was lost.
+      if (!hasCode(error, "nodeExists")) throw error;
     }
+    const stat = await this.#client.exists(path, optionsOf(signal));
+    return stat && { path, stat };
   }
 }

@@ -8,7 +8,7 @@ import { ZkError, joinPath } from "../../client/index.ts";
  */
 export type QueueLayoutName = "curator" | "curator-simple" | "kazoo" | "kazoo-simple";
 
-/** Which item is taken first: the oldest, that of the lowest `priority`, or the first that is due. */
+/** Which item comes first: the oldest, that of the lowest `priority`, or the first one due. */
 export type QueueOrder = "fifo" | "priority" | "delay";
 
 /** The nodes of one kind of queue. */
@@ -17,7 +17,7 @@ export interface QueueLayout {
   readonly folders: (path: string) => readonly [items: string, claims: string];
   /** The beginning of the name of each item. */
   readonly prefix: string;
-  /** For each order that the layout has: returns what follows the prefix, given a priority or delay. */
+  /** For each order of the layout: returns what follows the prefix for a priority or delay. */
   readonly ranks: Partial<Record<QueueOrder, (rank?: number) => string>>;
   /** Returns the data of a node with these messages. */
   readonly encode: (messages: readonly Buffer[]) => Buffer;

@@ -150,3 +150,13 @@ test("a lock refuses sequence numbers that have wrapped around", async () => {
   await clients[0]!.create("/wrapped/lock--2147483648", "", { parents: "persistent" });
   await expect(new Lock(clients[0]!, "/wrapped").acquire()).rejects.toThrow("used up");
 });
+
+test("the nodes of recipes have the client's default ACL", async () => {
+  const auth = [{ scheme: "digest", auth: "owner:password" }];
+  const defaultAcl = [{ perms: 31, id: { scheme: "auth", id: "" } }];
+  await using owner = await connect(ensemble.connectString(), { auth, defaultAcl });
+  await using permit = await new Semaphore(owner, "/private", 1).acquire();
+  for (const path of ["/private", permit.path]) {
+    await expect(clients[0]!.getData(path)).rejects.toMatchObject({ code: "noAuth" });
+  }
+});
