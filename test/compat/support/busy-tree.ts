@@ -116,8 +116,9 @@ async function writeChanges(client: EnsembleClient, root: string): Promise<void>
 async function changeEarlier(client: EnsembleClient, root: string): Promise<void> {
   await client.create(`${root}/later`, "");
   await client.setData(`${root}/big`, "small now");
-  await client.delete(`${root}/container/kid`);
+  // In this order, because the leader may delete a container at any moment while it is empty.
   await client.create(`${root}/container/next`, "");
+  await client.delete(`${root}/container/kid`);
   await client.create(`${root}/plain/s-`, "", { mode: "persistentSequential" });
   await client.setAcl(`${root}/acl-mine`, [{ perms: 31, id: { scheme: "world", id: "anyone" } }]);
 }

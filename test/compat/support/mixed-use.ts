@@ -65,7 +65,7 @@ async function useOne(
     }),
   );
   await writeAll(client, mine, root);
-  await expect.poll(() => events.length, { timeout: 5000 }).toBe(all.length);
+  await expect.poll(() => events.length).toBe(all.length);
   await Promise.all(
     all.map(async (other) => {
       await other.sync("/");
