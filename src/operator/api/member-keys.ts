@@ -38,6 +38,9 @@ interface Door {
   readonly isOpen: (value: string, config: Config) => boolean;
 }
 
+const NO_STORES = "because the operator gives its members no certificates yet";
+const METRICS_TLS = /^metricsProvider\.(?:httpsPort$|ssl\.)/u;
+
 const DOORS: readonly Door[] = [
   {
     key: "reconfigEnabled",
@@ -66,6 +69,14 @@ const DOORS: readonly Door[] = [
     expected: "/commands, because the operator asks members there",
     isOpen: (value) => value === "/commands",
   },
+  ...["sslQuorum", "admin.forceHttps", "admin.needClientAuth", "admin.portUnification"].map(
+    (key): Door => ({ key, expected: `false, ${NO_STORES}`, isOpen: (value) => !isYes(value) }),
+  ),
+  {
+    key: "portUnification",
+    expected: `false, ${NO_STORES}`,
+    isOpen: (value, config) => !isYes(value) || !("ssl.quorum.keyStore.location" in config),
+  },
 ];
 
 /** Returns the problems of settings for the operator, by key: sentences that begin with the key. */
@@ -76,6 +87,10 @@ export function findKeyProblems(config: Config): ReadonlyMap<string, string> {
   for (const [key, value] of entries) {
     if (isOperatorKey(withoutPrefix(key))) {
       problems.set(key, `${key}: expected not to be set, because the operator sets it`);
+      continue;
+    }
+    if (METRICS_TLS.test(withoutPrefix(key))) {
+      problems.set(key, `${key}: expected not to be set, ${NO_STORES}`);
       continue;
     }
     const door = DOORS.find((candidate) => candidate.key === withoutPrefix(key));
