@@ -16,9 +16,9 @@ export interface ServerDeps extends ServeDeps {
   readonly print: (line: string) => void;
   /**
    * Checks for problems outside the configuration that would keep a server from starting, and
-   * throws the first one.
+   * throws the first one. Returns warnings about lesser problems.
    */
-  readonly checkSurroundings: (config: ServerConfig) => Promise<void>;
+  readonly checkSurroundings: (config: ServerConfig) => Promise<readonly string[]>;
   /** JVM flags from the environment, as ZooKeeper's start scripts read them. */
   readonly jvmFlags: Omit<JvmFlags, "commandLine">;
 }
@@ -50,7 +50,7 @@ async function runServer(file: string, flags: ServerFlags, deps: ServerDeps): Pr
   const config = loadMeantConfig(file, (one) => deps.loadServerConfig(one, source));
   if (flags.check === true) {
     for (const warning of config.warnings) deps.print(`warning: ${warning}`);
-    await deps.checkSurroundings(config);
+    for (const warning of await deps.checkSurroundings(config)) deps.print(`warning: ${warning}`);
     deps.print(describeServer(config));
     return;
   }

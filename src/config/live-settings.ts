@@ -3,6 +3,7 @@
  * and read it each time they need a value. Only `SettingsInForce` changes it. `ConfigKey.live`
  * marks the keys that these settings come from.
  */
+import type { QuorumTlsSettings } from "./port-tls.ts";
 
 /** The current values of the live settings. */
 export interface LiveSettings {
@@ -23,6 +24,8 @@ export interface LiveSettings {
   readonly connectionThrottle: ConnectionThrottleSettings;
   /** The four-letter words that are answered. @default srvr */
   readonly fourLetterWords: ReadonlySet<string>;
+  /** TLS for new connections between servers; null when there is none. */
+  readonly quorumTls: QuorumTlsSettings | null;
 }
 
 /** How fast sessions may be opened, from the keys `connection_throttle_…`. */

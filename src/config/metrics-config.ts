@@ -3,6 +3,8 @@
  * Prometheus provider listens.
  */
 import type { ConfigValues } from "./config-values.ts";
+import { readMetricsHttps } from "./https-settings.ts";
+import type { HttpsSettings } from "./port-tls.ts";
 
 /**
  * The metrics provider: `default` serves `mntr`, `prometheus` also has an HTTP endpoint, and `none`
@@ -19,7 +21,11 @@ export interface MetricsConfig {
    * @default 0.0.0.0 and 7000
    */
   readonly host: string;
-  readonly port: number;
+  /** Null when there is only the port with HTTPS. */
+  readonly port: number | null;
+  /** The port with HTTPS, and its settings; null when there is none. */
+  readonly httpsPort: number | null;
+  readonly https: HttpsSettings | null;
   /** Whether Prometheus also gets the metrics of the process. @default true */
   readonly exportRuntime: boolean;
 }
@@ -42,14 +48,19 @@ export function readMetricsConfig(values: ConfigValues): MetricsConfig {
   const className = values.filledText("metricsProvider.className", expected);
   const provider = className === null ? "default" : providers.get(className);
   if (provider === undefined) throw values.error("metricsProvider.className", expected);
-  const port = values.integer("metricsProvider.httpPort");
-  if (provider === "prometheus" && (port < 0 || port > PORT_MAX)) {
-    throw values.error("metricsProvider.httpPort", `a port from 0 to ${PORT_MAX}`);
-  }
+  const readPort = (key: string): number => {
+    const port = values.integer(key);
+    if (provider !== "prometheus" || (port >= 0 && port <= PORT_MAX)) return port;
+    throw values.error(key, `a port from 0 to ${PORT_MAX}`);
+  };
+  const https = provider === "prometheus" ? readMetricsHttps(values) : null;
+  const hasPlain = https === null || values.has("metricsProvider.httpPort");
   return {
     provider,
     host: values.text("metricsProvider.httpHost") ?? "0.0.0.0",
-    port,
+    port: hasPlain ? readPort("metricsProvider.httpPort") : null,
+    httpsPort: https && readPort("metricsProvider.httpsPort"),
+    https,
     exportRuntime: values.boolean("metricsProvider.exportJvmInfo"),
   };
 }

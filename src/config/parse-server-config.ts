@@ -15,11 +15,12 @@ import type { ConfigError } from "./config-error.ts";
 import type { ConfigSource } from "./config-source.ts";
 import { ConfigValues } from "./config-values.ts";
 import { findDataFolders } from "./find-data-folders.ts";
+import { readAdminHttps } from "./https-settings.ts";
 import { readHost, readMembership } from "./membership.ts";
-import type { MembershipSettings } from "./membership.ts";
 import { readMetricsConfig } from "./metrics-config.ts";
 import { parseProperties } from "./properties.ts";
 import type { Property } from "./properties.ts";
+import { readQuorumTls } from "./quorum-tls-settings.ts";
 import type { ReadTextFile } from "./read-text-file.ts";
 import { readLiveSettings } from "./read-live-settings.ts";
 import type { AdminConfig, ServerConfig } from "./server-config.ts";
@@ -57,22 +58,15 @@ export function parseServerConfig(
   if (source.isOwnFile !== true) checkPaths(values, warnings);
   warnOfDangers(values, warnings);
   const times = readTimes(values);
-  const settings: MembershipSettings = {
-    file,
-    values,
-    serverLines,
-    dataDir,
-    readFile,
-    warnings,
-  };
-  const membership = readMembership(settings);
+  const membership = readMembership({ file, values, serverLines, dataDir, readFile, warnings });
+  const quorumTls = readQuorumTls(values, membership.replicated, warnings);
   const [refusal] = quorumRefusals;
   if (refusal !== undefined && membership.replicated) throw refusal;
   warnOfSilence(values, membership.clientPort, warnings);
   const tls = readTlsSettings(values);
   return {
     file,
-    live: readLiveSettings(values, times.tickTimeMs),
+    live: readLiveSettings(values, times.tickTimeMs, quorumTls),
     settings: values.texts(),
     settingsDigest: null,
     dataDir,
@@ -102,7 +96,7 @@ export function parseServerConfig(
     ...readNodeKinds(values),
     ...readNodeLimits(values),
     clickHouse: values.boolean("ensemble.clickhouse"),
-    admin: readAdmin(values),
+    admin: readAdmin(values, warnings),
     shownEntries: properties.map(showEntry),
     shownProperties: showProperties(properties, source.properties ?? []),
     metrics: readMetricsConfig(values),
@@ -266,7 +260,7 @@ function readNodeLimits(values: ConfigValues) {
   return { enforceQuota: values.boolean("enforceQuota"), ephemeralBytesMax };
 }
 
-function readAdmin(values: ConfigValues): AdminConfig {
+function readAdmin(values: ConfigValues, warnings: string[]): AdminConfig {
   const commandUrl = values.text("admin.commandURL") ?? "/commands";
   if (!/^(\/[A-Za-z0-9._~-]+)+$/u.test(commandUrl)) {
     throw values.error("admin.commandURL", "a path such as /commands, of letters, digits and ._~-");
@@ -280,6 +274,7 @@ function readAdmin(values: ConfigValues): AdminConfig {
     rateLimiterIntervalMs: values.integer("admin.rateLimiterIntervalInMS"),
     isSnapshotEnabled: values.boolean("admin.snapshot.enabled"),
     isRestoreEnabled: values.boolean("admin.restore.enabled"),
+    https: readAdminHttps(values, warnings),
   };
 }
 

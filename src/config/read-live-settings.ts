@@ -7,8 +7,13 @@ import { parseFourLetterWords } from "./four-letter-words.ts";
 import type { ConnectionThrottleSettings, LiveSettings } from "./live-settings.ts";
 
 /** Reads the live settings. @throws ConfigError for a value out of its range. */
-export function readLiveSettings(values: ConfigValues, tickTimeMs: number): LiveSettings {
+export function readLiveSettings(
+  values: ConfigValues,
+  tickTimeMs: number,
+  quorumTls: LiveSettings["quorumTls"],
+): LiveSettings {
   return {
+    quorumTls,
     ...readSessionTimeouts(values, tickTimeMs),
     maxClientCnxns: values.integer("maxClientCnxns"),
     maxCnxns: values.integer("maxCnxns"),

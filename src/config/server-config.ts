@@ -7,7 +7,7 @@ import type { ServerSpec } from "../wire/index.ts";
 import type { AuthSettings } from "./auth-settings.ts";
 import type { LiveSettings } from "./live-settings.ts";
 import type { MetricsConfig } from "./metrics-config.ts";
-import type { TlsSettings } from "./tls-settings.ts";
+import type { HttpsSettings, TlsSettings } from "./port-tls.ts";
 
 /** The admin server: commands and probes over HTTP. */
 export interface AdminConfig {
@@ -28,6 +28,8 @@ export interface AdminConfig {
   readonly rateLimiterIntervalMs: number;
   readonly isSnapshotEnabled: boolean;
   readonly isRestoreEnabled: boolean;
+  /** Null when the admin server speaks plain HTTP only. */
+  readonly https: HttpsSettings | null;
 }
 
 /** The fixed limits on requests of clients. */

@@ -1,46 +1,15 @@
 /**
- * TLS settings for client connections (ZooKeeper 3.9 `ClientX509Util`): the server's certificate,
- * the certificates that it trusts, and what it requires of clients. Nothing here opens a store.
+ * Reads TLS settings (ZooKeeper 3.9 `X509Util`): the server's certificate, the certificates that it
+ * trusts, and what it requires of clients. The keys of all kinds of ports differ only in their
+ * prefix. Nothing here opens a store.
  */
 import { getCiphers } from "node:tls";
-import type { SecureVersion } from "node:tls";
 import type { ConfigValues } from "./config-values.ts";
+import type { FileSetting, StoreSettings, TlsSettings, TlsVersion } from "./port-tls.ts";
 
-/** A file with keys or certificates, and how to open it. */
-export interface StoreSettings {
-  /** Prefix of the store's keys in the configuration file, for messages. */
-  readonly key: "ssl.keyStore" | "ssl.trustStore";
-  readonly location: string;
-  readonly password: string;
-  /** File that holds the password and takes precedence over `password`; null when there is none. */
-  readonly passwordPath: string | null;
-  /** Where the location is set, as `file:line`. */
-  readonly file: string;
-  readonly line: number;
-}
+type Prefix = "ssl" | "ssl.quorum" | "metricsProvider.ssl";
 
-/** TLS for clients. */
-export interface TlsSettings {
-  readonly keyStore: StoreSettings;
-  /** Trusted certificates; null only when clients are not asked for certificates. */
-  readonly trustStore: StoreSettings | null;
-  /** Whether clients are asked for a certificate, and must have one. @default need */
-  readonly clientAuth: "none" | "want" | "need";
-  readonly minVersion: SecureVersion;
-  readonly maxVersion: SecureVersion;
-  /** Cipher suites by OpenSSL's names, separated by colons; null leaves the choice to Node. */
-  readonly ciphers: string | null;
-  /**
-   * What a client's certificate must name besides being trusted: nothing, the address that the
-   * client connects from, or either that address or its host name in DNS.
-   * @default nothing
-   */
-  readonly clientHostCheck: "nothing" | "address" | "addressOrName";
-  /** Time for a client to complete the handshake, in ms. @default 5000 */
-  readonly handshakeTimeoutMs: number;
-}
-
-const versions: readonly SecureVersion[] = ["TLSv1.2", "TLSv1.3"];
+const versions: readonly TlsVersion[] = ["TLSv1.2", "TLSv1.3"];
 
 /**
  * Reads the TLS settings; returns null when no client port accepts TLS.
@@ -51,28 +20,50 @@ export function readTlsSettings(values: ConfigValues): TlsSettings | null {
   const isWanted =
     values.integerOrNull("secureClientPort") !== null || values.boolean("client.portUnification");
   if (!isWanted) return null;
-  const keyStore = readStore(values, "ssl.keyStore");
-  if (keyStore === null) {
-    throw values.error("ssl.keyStore.location", "the store of the server's key and certificate");
-  }
-  const clientAuth = readClientAuth(values);
-  const trustStore = readStore(values, "ssl.trustStore");
-  if (trustStore === null && clientAuth !== "none") {
-    const why = `the store of trusted certificates, as ssl.clientAuth is ${clientAuth}`;
-    throw values.error("ssl.trustStore.location", why);
-  }
+  return { ...readPortTls(values, "ssl"), clientHostCheck: readClientHostCheck(values) };
+}
+
+/** Reads the keys that the ports for clients and for servers have in common. @throws ConfigError */
+export function readPortTls(values: ConfigValues, prefix: "ssl" | "ssl.quorum"): TlsSettings {
   return {
-    keyStore,
-    trustStore,
-    clientAuth,
-    ...readVersions(values),
-    ciphers: readCiphers(values),
-    clientHostCheck: readClientHostCheck(values),
-    handshakeTimeoutMs: values.integer("ssl.handshakeDetectionTimeoutMillis"),
+    ...readStores(values, prefix, readClientAuth(values, prefix)),
+    crlFile: readCrlFile(values, prefix),
+    ...readVersions(values, prefix, values.text(`${prefix}.protocol`) ?? "TLSv1.3"),
+    ciphers: readCiphers(values, prefix),
+    clientHostCheck: "nothing",
+    handshakeTimeoutMs: values.integer(`${prefix}.handshakeDetectionTimeoutMillis`),
   };
 }
 
-function readStore(values: ConfigValues, key: StoreSettings["key"]): StoreSettings | null {
+/** @throws ConfigError when a store that is needed is not set. */
+export function readStores(
+  values: ConfigValues,
+  prefix: Prefix,
+  clientAuth: TlsSettings["clientAuth"],
+): Pick<TlsSettings, "keyStore" | "trustStore" | "clientAuth"> {
+  const keyStore = readStore(values, `${prefix}.keyStore`);
+  if (keyStore === null) {
+    const expected = "the store of the server's key and certificate";
+    throw values.error(`${prefix}.keyStore.location`, expected);
+  }
+  const trustStore = readStore(values, `${prefix}.trustStore`);
+  if (trustStore === null && clientAuth !== "none") {
+    const why = prefix === "ssl" ? `, as ssl.clientAuth is ${clientAuth}` : "";
+    throw values.error(`${prefix}.trustStore.location`, `the store of trusted certificates${why}`);
+  }
+  return { keyStore, trustStore, clientAuth };
+}
+
+export function readCrlFile(
+  values: ConfigValues,
+  prefix: "ssl" | "ssl.quorum",
+): FileSetting | null {
+  const key = `ensemble.${prefix}.crlFile`;
+  const location = values.text(key);
+  return location === null ? null : { key, location, ...values.place(key) };
+}
+
+function readStore(values: ConfigValues, key: string): StoreSettings | null {
   const location = values.text(`${key}.location`);
   if (location === null) return null;
   checkType(values, `${key}.type`);
@@ -94,22 +85,24 @@ function checkType(values: ConfigValues, key: string): void {
   if (!["PEM", "JKS", "PKCS12"].includes(type)) throw values.error(key, "PEM, JKS or PKCS12");
 }
 
-function readClientAuth(values: ConfigValues): TlsSettings["clientAuth"] {
-  const text = values.text("ssl.clientAuth")?.toLowerCase() ?? "need";
+function readClientAuth(values: ConfigValues, prefix: Prefix): TlsSettings["clientAuth"] {
+  const text = values.text(`${prefix}.clientAuth`)?.toLowerCase() ?? "need";
   if (text === "none" || text === "want" || text === "need") return text;
-  throw values.error("ssl.clientAuth", "none, want or need");
+  throw values.error(`${prefix}.clientAuth`, "none, want or need");
 }
 
 /**
- * Reads the TLS versions from `ssl.enabledProtocols`, else from `ssl.protocol`, as ZooKeeper does
+ * Reads the TLS versions from `enabledProtocols`, else from `protocol`, as ZooKeeper does
  * on Java 11 and later.
  */
-function readVersions(values: ConfigValues): Pick<TlsSettings, "minVersion" | "maxVersion"> {
-  const protocol = values.text("ssl.protocol") ?? "TLSv1.3";
-  const list =
-    values.text("ssl.enabledProtocols") ?? (protocol === "TLS" ? versions.join(",") : protocol);
-  const key =
-    values.text("ssl.enabledProtocols") === null ? "ssl.protocol" : "ssl.enabledProtocols";
+export function readVersions(
+  values: ConfigValues,
+  prefix: Prefix,
+  protocol: string,
+): Pick<TlsSettings, "minVersion" | "maxVersion"> {
+  const enabledText = values.text(`${prefix}.enabledProtocols`);
+  const list = enabledText ?? (protocol === "TLS" ? versions.join(",") : protocol);
+  const key = `${prefix}.${enabledText === null ? "protocol" : "enabledProtocols"}`;
   const names = list.split(",").map((name) => name.trim());
   for (const name of names) {
     if (!versions.some((version) => version === name)) {
@@ -120,14 +113,14 @@ function readVersions(values: ConfigValues): Pick<TlsSettings, "minVersion" | "m
   return { minVersion: enabled[0] ?? "TLSv1.2", maxVersion: enabled.at(-1) ?? "TLSv1.3" };
 }
 
-function readCiphers(values: ConfigValues): string | null {
-  const text = values.text("ssl.ciphersuites");
+export function readCiphers(values: ConfigValues, prefix: Prefix): string | null {
+  const text = values.text(`${prefix}.ciphersuites`);
   if (text === null) return null;
   const known = new Set(getCiphers());
   const names = text.split(",").map((part) => {
     const name = opensslCipher(part.trim());
     if (!known.has(name.toLowerCase())) {
-      throw values.error("ssl.ciphersuites", `suites that OpenSSL has, not '${part.trim()}'`);
+      throw values.error(`${prefix}.ciphersuites`, `suites that OpenSSL has, not '${part.trim()}'`);
     }
     return name;
   });

@@ -86,7 +86,7 @@ async function main(): Promise<void> {
     print,
     checkSurroundings: async (config) => {
       const { checkSurroundings } = await import("../server/index.ts");
-      await checkSurroundings(config, systemClock);
+      return checkSurroundings(config, systemClock);
     },
     jvmFlags: {
       server: process.env["SERVER_JVMFLAGS"],

@@ -8,31 +8,42 @@ import { nullLogger } from "../observe/index.ts";
 import { checkDataFolders } from "../storage/index.ts";
 import type { ServerConfig } from "../config/index.ts";
 import { openKerberos } from "./auth/index.ts";
-import { RateLimitedLog } from "./limits/index.ts";
 import { listen } from "./net/endpoint.ts";
 import { ListenError } from "./net/listen-error.ts";
+import { ServerTls, probeMembers } from "./tls/index.ts";
 
 /**
+ * @returns warnings about certificates, and about members that are not ready for TLS.
  * @throws StorageError when the data folders cannot be used.
  * @throws ConfigError when a key store, trust store or keytab cannot be used.
  * @throws ListenError when this machine cannot listen at a configured address.
  */
-export async function checkSurroundings(config: ServerConfig, clock: Clock): Promise<void> {
+export async function checkSurroundings(config: ServerConfig, clock: Clock): Promise<string[]> {
   const { dataDir, dataLogDir, dataDirAutocreate: createFolders } = config;
   await checkDataFolders({ dataDir, dataLogDir, createFolders });
-  const log = new RateLimitedLog(nullLogger, clock);
-  await openKerberos(config.auth, clock, log);
-  if (config.tls !== null) {
-    const { TlsAcceptor } = await import("./tls/index.ts");
-    const ignore = (): void => undefined;
-    new TlsAcceptor(config.tls, log, { secured: ignore, refused: ignore });
-  }
+  const tls = new ServerTls(config, clock, nullLogger);
+  await openKerberos(config.auth, clock, tls.log);
   const { admin, metrics } = config;
   const { clientPort, clientPortAddress, secureClientPort, secureClientPortAddress } = config;
   await checkEndpoint("client", clientPortAddress, clientPort);
   await checkEndpoint("client", secureClientPortAddress, secureClientPort);
   if (admin.isEnabled) await checkEndpoint("admin", admin.address, admin.port);
-  if (metrics.provider === "prometheus") await checkEndpoint("metrics", metrics.host, metrics.port);
+  if (metrics.provider === "prometheus") {
+    await checkEndpoint("metrics", metrics.host, metrics.port ?? metrics.httpsPort);
+  }
+  return checkTls(tls, config);
+}
+
+async function checkTls({ all, quorum }: ServerTls, config: ServerConfig): Promise<string[]> {
+  const warnings = all.flatMap(({ use, flaws }) =>
+    flaws.map(({ message }) => `in ${use} TLS, ${message}`),
+  );
+  const probes = quorum === null ? [] : await probeMembers(quorum, config.servers, config.myId);
+  for (const { sid, host, port, problem } of probes) {
+    if (problem === null) continue;
+    warnings.push(`server ${sid} at ${host}:${port} is not ready for TLS: ${problem}`);
+  }
+  return warnings;
 }
 
 /** Listens at the address for a moment, on a random free port, so that no client connects. */

@@ -2,10 +2,14 @@
  * Assembles a server's metrics: its counters, and the gauges that are read at each request for
  * metrics (role, tree, clients, learners).
  */
+import type { Clock } from "../base/index.ts";
 import type { Logger } from "../observe/index.ts";
 import type { Storage } from "../storage/index.ts";
 import { MetricsService, readFileDescriptors, readQuotaGauges } from "./metrics/index.ts";
 import type { LeaderGauges, ServerGauges } from "./metrics/index.ts";
+import { readTlsGauges } from "./metrics/tls-gauges.ts";
+import type { PeerGate } from "./peers/peer-gate.ts";
+import type { ServerTls } from "./tls/index.ts";
 import type { QuotaReport } from "./limits/quota-report.ts";
 import type { EnsembleView } from "./reconfig/index.ts";
 import type { Replica } from "./replica/replica.ts";
@@ -22,6 +26,9 @@ export interface ServerParts {
   readonly quotaReport: QuotaReport;
   /** The members of the ensemble. */
   readonly view: EnsembleView;
+  readonly tls: ServerTls;
+  readonly gate: PeerGate;
+  readonly clock: Clock;
   readonly logger: Logger;
 }
 
@@ -31,7 +38,7 @@ export function createMetricsService(parts: ServerParts): MetricsService {
   const { syncMs, snapshotMs } = storage.stats;
   const gauges = (): ServerGauges => readGauges(parts);
   const sources = { counters: processor.metrics, syncMs, snapshotMs, gauges };
-  return new MetricsService(config.metrics, sources, logger);
+  return new MetricsService(config.metrics, sources, logger, parts.tls);
 }
 
 function readGauges(parts: ServerParts): ServerGauges {
@@ -72,6 +79,7 @@ function readGauges(parts: ServerParts): ServerGauges {
     quotas: readQuotaGauges(tree),
     quotaRefusals: quotaReport.refusals,
     isQuorumPortMissing: replica.ports.problem !== undefined,
+    tls: readTlsGauges(parts.tls, parts.gate, parts.clock.wallMs()),
     isDiskFull: replica.diskCondition.isFull,
     isDiskStalled: replica.diskCondition.syncingForMs >= config.diskStallLimitMs,
     logPendingBytes: storage.pendingBytes,

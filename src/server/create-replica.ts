@@ -12,6 +12,7 @@ import { createPeer } from "./replica/create-peer.ts";
 import type { LoadOptions, LoadedState } from "./replica/load-state.ts";
 import type { ServerMetrics } from "./metrics/index.ts";
 import type { PeerOddities } from "./peers/peer-oddities.ts";
+import type { PeerTransport } from "./peers/peer-transport.ts";
 import type { QuotaReport } from "./limits/quota-report.ts";
 import { bindEndpoint, createReconfigGate, findLastSeen } from "./reconfig/index.ts";
 import type { EnsembleView } from "./reconfig/index.ts";
@@ -31,6 +32,7 @@ export interface CreateReplicaOptions {
   readonly loaded: LoadedState;
   /** The disk's record: which ensemble it belongs to, and whether its data is complete. */
   readonly volume: VolumeRecord;
+  readonly gate: PeerTransport;
   readonly oddities: PeerOddities;
   /** Resolves the host names of peers. @default the system's resolver */
   readonly lookup?: LookupFunction | undefined;
@@ -76,6 +78,7 @@ export function createReplica(options: CreateReplicaOptions, processor: RequestP
       observerMasterPort: config.observerMasterPort,
       oddities,
       lookup,
+      transport: options.gate,
       peerEndpoints: view.quorumEndpoints,
       configChanged: (next, proposed) => {
         view.update(next.config ?? active, proposed?.config);

@@ -7,6 +7,7 @@ import { formatQuorumConfig } from "../wire/index.ts";
 import type { Logger } from "../observe/index.ts";
 import { findConfigKey, quorumConfigOf } from "../config/index.ts";
 import type { LiveSettings, ServerConfig } from "../config/index.ts";
+import type { ServerTls } from "./tls/index.ts";
 
 /** The result of a reload: the changed keys, by their names in the table. */
 export interface Reloaded {
@@ -27,12 +28,14 @@ export class SettingsInForce {
   readonly #config: ServerConfig;
   readonly #read: () => ServerConfig;
   readonly #logger: Logger;
+  readonly #tls: ServerTls | undefined;
   readonly #settings: Map<string, string>;
   #awaitingRestart: readonly string[] = [];
   #digest: string | null;
 
   /** @param read - reads the configuration again, or throws a ConfigError. */
-  constructor(config: ServerConfig, read: () => ServerConfig, logger: Logger) {
+  constructor(config: ServerConfig, read: () => ServerConfig, logger: Logger, tls?: ServerTls) {
+    this.#tls = tls;
     this.#config = config;
     this.#read = read;
     this.#logger = logger;
@@ -57,9 +60,12 @@ export class SettingsInForce {
    */
   reload(): Reloaded {
     const next = this.#read();
+    const changed = this.#changedKeys(next);
+    // This comes first, because it opens files and may fail.
+    if (changed.some((name) => findConfigKey(name)?.live === "quorumTls")) this.#tls?.apply(next);
     const applied: string[] = [];
     const awaitingRestart = this.#changesMembers(next) ? ["server.*"] : [];
-    for (const name of this.#changedKeys(next)) {
+    for (const name of changed) {
       const field = findConfigKey(name)?.live;
       if (field === undefined) {
         awaitingRestart.push(name);

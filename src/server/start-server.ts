@@ -47,10 +47,12 @@ import type { Replica } from "./replica/replica.ts";
 import { Readiness } from "./admin/readiness.ts";
 import { warnOfKeptTtlNodes } from "./requests/ttl-node-warnings.ts";
 import { RequestProcessor } from "./requests/request-processor.ts";
+import { PeerGate } from "./peers/peer-gate.ts";
 import { PeerOddities } from "./peers/peer-oddities.ts";
 import { SettingsInForce } from "./settings-in-force.ts";
 import type { Reloaded } from "./settings-in-force.ts";
 import { settleVolume } from "./replica/volume.ts";
+import { ServerTls } from "./tls/index.ts";
 
 export interface StartServerOptions {
   readonly config: ServerConfig;
@@ -99,14 +101,17 @@ export async function startServer(options: StartServerOptions): Promise<RunningS
   const { config, logger, clock } = options;
   const sid = config.myId ?? STANDALONE_SID;
   const { readConfig = () => loadServerConfig(config.file) } = options;
-  const settings = new SettingsInForce(config, readConfig, logger);
-  const facts = new ServerFacts({ config, settings, sid, clock });
+  const tls = new ServerTls(config, clock, logger);
+  const gate = new PeerGate(tls);
+  const settings = new SettingsInForce(config, readConfig, logger, tls);
+  const facts = new ServerFacts({ config, settings, sid, clock, tls, gate });
   const traceMask = new TraceMask();
   const readiness = new Readiness();
   const admin = new AdminServer({
     config: config.admin,
     commands: new AdminCommands(facts, traceMask, logger),
     probes: new Probes(facts, readiness),
+    tls,
     logger,
   });
   // The admin server starts before the disk is read, so that it can answer probes meanwhile.
@@ -114,8 +119,10 @@ export async function startServer(options: StartServerOptions): Promise<RunningS
   const words = new FourLetterWordService(facts, traceMask, logger);
   try {
     const { lookup } = new KnownAddresses(options.lookup);
-    return await openAndStart({ ...options, lookup, sid, facts, words, admin, readiness });
+    const parts = { sid, facts, words, admin, readiness, tls, gate };
+    return await openAndStart({ ...options, lookup, ...parts });
   } catch (error) {
+    tls.stop();
     admin.close();
     throw error;
   }
@@ -128,6 +135,8 @@ interface StartContext extends StartServerOptions {
   readonly words: FourLetterWordService;
   readonly admin: AdminServer;
   readonly readiness: Readiness;
+  readonly tls: ServerTls;
+  readonly gate: PeerGate;
 }
 
 async function openAndStart(context: StartContext): Promise<RunningServer> {
@@ -192,13 +201,14 @@ async function startOn(storage: Storage, context: MemberContext): Promise<Runnin
   const metricsService = createMetricsService({ ...parts, processor, replica });
   facts.attach({ replica, ensemble: view, clients: processor, storage, metrics: metricsService });
   const election = createElectionNetwork({ ...parts, failed: reject }, replica);
-  const clients = await createClientPorts(config, complaints, processor);
+  const clients = createClientPorts(context, complaints, processor);
   facts.attachPorts(clients);
   const reaper = createReaper(replica, config, clock);
   followEnsemble(view, { config, sid, election, clients, files, logger });
   const stop = async (): Promise<void> => {
     await processor.leadership.resign();
     admin.close();
+    context.tls.stop();
     audit?.serverStopping();
     metricsService.stop();
     reaper.stop();
@@ -209,6 +219,7 @@ async function startOn(storage: Storage, context: MemberContext): Promise<Runnin
     await audit?.close();
     resolve(undefined);
   };
+  followTls(context);
   addPortChecks(context.readiness, replica, election);
   await openPorts(metricsService, replica, election, clients);
   files?.record(view.active, view.lastSeen);
@@ -249,6 +260,13 @@ async function loadFromDisk(storage: Storage, metrics: ServerMetrics, context: M
     });
   }
   return { load, loaded, volume };
+}
+
+function followTls({ tls, gate, view }: MemberContext): void {
+  const sweep = (): void => gate.sweep();
+  tls.start(() => view.lines, sweep);
+  // A proposed member's id may be in use by a guest, whose acknowledgements must not count for it.
+  view.onChange(sweep);
 }
 
 function addPortChecks(
@@ -328,6 +346,7 @@ function createElectionNetwork(
     lookup,
     logger,
     oddities,
+    transport: context.gate,
     listenTriesMax: config.electionListenTriesMax,
     failed,
     received: (from, notification) => {
@@ -336,13 +355,11 @@ function createElectionNetwork(
   });
 }
 
-/** @throws ConfigError when a key store or trust store cannot be used. */
-async function createClientPorts(
-  config: ServerConfig,
+function createClientPorts(
+  { config, tls }: MemberContext,
   complaints: RateLimitedLog,
   processor: RequestProcessor,
-): Promise<ClientPorts> {
-  const tls = config.tls === null ? null : await import("./tls/index.ts");
+): ClientPorts {
   return new ClientPorts({
     config,
     complaints,
@@ -350,6 +367,6 @@ async function createClientPorts(
     added: (connection) => {
       processor.add(connection);
     },
-    tlsAcceptor: tls === null ? null : tls.TlsAcceptor,
+    credentials: tls.client,
   });
 }

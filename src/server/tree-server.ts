@@ -69,7 +69,7 @@ export class TreeServer implements ClientGate {
       added: (connection) => {
         this.#connections.add(connection);
       },
-      tlsAcceptor: null,
+      credentials: null,
     });
   }
 

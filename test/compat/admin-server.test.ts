@@ -123,9 +123,10 @@ describe("Ensemble's admin server, compared with ZooKeeper's", () => {
     const [theirs, ours] = await Promise.all(
       [apache, ensemble].map(({ ports }) => askAdmin(ports[0]!, "/commands")),
     );
-    // Ensemble has three commands that ZooKeeper does not have.
-    const own = /<a [^>]*>(member_state|reload|transfer_leadership)<\/a>\n<br\/>\n/gu;
-    expect(ours!.body.toString().match(own)).toHaveLength(3);
+    // Ensemble has five commands that ZooKeeper does not have.
+    const own =
+      /<a [^>]*>(member_state|reload|tls|tls_members|transfer_leadership)<\/a>\n<br\/>\n/gu;
+    expect(ours!.body.toString().match(own)).toHaveLength(5);
     expect(ours!.body.toString().replaceAll(own, "")).toBe(theirs!.body.toString());
   });
 

@@ -240,9 +240,9 @@ describe("parseServerConfig() of a standalone server", () => {
   });
 
   test("accepts an otherwise refused key when its value has no effect", () => {
-    expect(parse(`${STANDALONE}sslQuorum=false\nelectionAlg=3`).warnings).toEqual([NO_PURGE]);
-    expect(parse(`${STANDALONE}sslQuorum=true`).warnings).toContainEqual(
-      expect.stringMatching(/sslQuorum: has no effect on a server alone$/u),
+    expect(parse(`${STANDALONE}ssl.quorum.ocsp=false\nelectionAlg=3`).warnings).toEqual([NO_PURGE]);
+    expect(parse(`${STANDALONE}ssl.quorum.ocsp=true`).warnings).toContainEqual(
+      expect.stringMatching(/ocsp: has no effect on a server alone$/u),
     );
   });
 });

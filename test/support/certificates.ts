@@ -2,7 +2,7 @@
  * Certificates and stores for tests: an authority, the certificates that it issues, and their PEM
  * and PKCS12 files. Each run creates new ones. Keys are RSA.
  */
-import { generateKeyPairSync } from "node:crypto";
+import { generateKeyPairSync, sign } from "node:crypto";
 import forge from "node-forge";
 
 const { asn1, pki, pkcs12 } = forge;
@@ -19,6 +19,10 @@ export interface IssueOptions {
   readonly subject: Readonly<Record<string, string>>;
   /** IP addresses that the certificate is valid for. */
   readonly addresses?: readonly string[];
+  /** Host names that the certificate is valid for. */
+  readonly hosts?: readonly string[];
+  /** Start and end of its validity, in days from now. @default [-1, 1] */
+  readonly days?: readonly [number, number];
 }
 
 const dayMs = 24 * 60 * 60 * 1000;
@@ -37,16 +41,40 @@ export class TestAuthority {
     this.credentials = (parent ?? this).#sign({ CN: name }, extensions, parentKey);
   }
 
-  issue({ subject, addresses = [] }: IssueOptions): Credentials {
-    const altNames = addresses.map((ip) => ({ type: 7, ip }));
+  issue({ subject, addresses = [], hosts = [], days }: IssueOptions): Credentials {
+    const altNames = [
+      ...addresses.map((ip) => ({ type: 7, ip })),
+      ...hosts.map((value) => ({ type: 2, value })),
+    ];
     const extensions = altNames.length === 0 ? [] : [{ name: "subjectAltName", altNames }];
-    return this.#sign(subject, extensions, this.credentials.key);
+    return this.#sign(subject, extensions, this.credentials.key, days);
+  }
+
+  /** Returns a revocation list with these certificates as PEM; it ends in `days` days. */
+  revoke(revoked: readonly Credentials[], days = 1): string {
+    const { Type } = asn1;
+    const field = (type: forge.asn1.Type, value: string | forge.asn1.Asn1[]) =>
+      asn1.create(asn1.Class.UNIVERSAL, type, Array.isArray(value), value);
+    const sequence = (...fields: forge.asn1.Asn1[]) => field(Type.SEQUENCE, fields);
+    const time = (inDays: number) =>
+      field(Type.UTCTIME, asn1.dateToUtcTime(new Date(Date.now() + inDays * dayMs)));
+    const fieldsOf = ({ cert }: Credentials) =>
+      pki.certificateFromPem(cert).tbsCertificate.value as forge.asn1.Asn1[];
+    const [, , algorithm, , , name] = fieldsOf(this.credentials);
+    const entries = revoked.map((one) => sequence(fieldsOf(one)[1]!, time(-2)));
+    const listed = entries.length === 0 ? [] : [sequence(...entries)];
+    const content = sequence(algorithm!, name!, time(-2), time(days), ...listed);
+    const bytes = Buffer.from(asn1.toDer(content).getBytes(), "latin1");
+    const signature = sign("sha256", bytes, this.credentials.key).toString("latin1");
+    const list = sequence(content, algorithm!, field(Type.BITSTRING, `\0${signature}`));
+    return forge.pem.encode({ type: "X509 CRL", body: asn1.toDer(list).getBytes() });
   }
 
   #sign(
     subject: Readonly<Record<string, string>>,
     extensions: object[],
     signingKey: string | null,
+    [fromDays, toDays]: readonly [number, number] = [-1, 1],
   ): Credentials {
     const { publicKey, privateKey: key } = generateKeyPairSync("rsa", {
       modulusLength: 2048,
@@ -57,8 +85,8 @@ export class TestAuthority {
     certificate.publicKey = pki.publicKeyFromPem(publicKey);
     certificate.serialNumber = (nextSerial++).toString(16).padStart(4, "0");
     const now = Date.now();
-    certificate.validity.notBefore = new Date(now - dayMs);
-    certificate.validity.notAfter = new Date(now + dayMs);
+    certificate.validity.notBefore = new Date(now + fromDays * dayMs);
+    certificate.validity.notAfter = new Date(now + toDays * dayMs);
     certificate.setSubject(attributesOf(subject));
     certificate.setIssuer(this.#name);
     certificate.setExtensions(extensions);

@@ -2,11 +2,9 @@
  * Keys about clients and administration, a part of the table in `config-keys.ts`. `config-key.ts`
  * explains the columns. Each list is roughly in alphabetical order.
  */
-import { fromLine, noEffect, refused, refusedIfOn } from "./config-key.ts";
+import { fromLine, noEffect } from "./config-key.ts";
 import type { ConfigKey } from "./config-key.ts";
 
-const NO_ADMIN_TLS = "the admin server speaks plain HTTP only; keep it on loopback";
-const NO_METRICS_TLS = "metrics are served without TLS; put a proxy in front of httpPort";
 const ADDED_AT_ONCE = "measurements are added up at once";
 
 /** Keys about client connections, sessions and requests. */
@@ -179,7 +177,6 @@ export const ADMIN_KEYS: readonly ConfigKey[] = [
     default: "true",
     doc: "Whether there is an admin server: commands and probes over HTTP.",
   },
-  refusedIfOn("admin.forceHttps", "Makes the admin server speak HTTPS only.", NO_ADMIN_TLS),
   noEffect("admin.httpVersion", "The HTTP version of the admin server.", "it is 1.1"),
   {
     name: "admin.idleTimeout",
@@ -190,8 +187,6 @@ export const ADMIN_KEYS: readonly ConfigKey[] = [
     min: 0,
     doc: "Silence after which the admin server closes a connection.",
   },
-  refusedIfOn("admin.needClientAuth", "Requires certificates of admin users.", NO_ADMIN_TLS),
-  refusedIfOn("admin.portUnification", "Accepts HTTPS on the admin port too.", NO_ADMIN_TLS),
   {
     name: "admin.rateLimiterIntervalInMS",
     isDecimal: true,
@@ -280,8 +275,6 @@ export const ADMIN_KEYS: readonly ConfigKey[] = [
     doc: "The port for Prometheus, 0 to 65535; used only by its provider.",
   },
   ...[
-    refused("metricsProvider.httpsPort", "The port for Prometheus with TLS.", NO_METRICS_TLS, []),
-    refused("metricsProvider.ssl.*", "How TLS works for Prometheus.", NO_METRICS_TLS, []),
     noEffect("metricsProvider.maxQueueSize", "Bounds a queue of measurements.", "there is none"),
     noEffect("metricsProvider.numWorkerThreads", "Threads for measurements.", ADDED_AT_ONCE),
     noEffect("metricsProvider.workerShutdownTimeoutMs", "Waits for threads.", ADDED_AT_ONCE),

@@ -5,7 +5,6 @@
 import { fromLine, noEffect, refused, refusedIfOn, refusedInQuorum } from "./config-key.ts";
 import type { ConfigKey } from "./config-key.ts";
 
-const NO_QUORUM_TLS = "TLS between servers is not supported yet";
 const NO_QUORUM_SASL = "SASL between servers is not supported yet";
 const NO_TICKETS = "the server needs only its keytab, and never asks a KDC";
 
@@ -147,7 +146,11 @@ const TLS_KEYS: readonly ConfigKey[] = [
     "Whether a client's certificate must name the address that it connects from.",
   ),
   refused("ssl.context.supplier.class", "Makes the TLS context.", "it is a Java class", [""]),
-  refusedIfOn("ssl.crl", "Fetches revocation lists.", "Node cannot fetch them"),
+  refusedIfOn(
+    "ssl.crl",
+    "Fetches revocation lists.",
+    "Node cannot fetch them; use ensemble.ssl.crlFile",
+  ),
   text("ssl.enabledProtocols", "ssl.protocol", "The versions of TLS, separated by commas."),
   {
     name: "ssl.handshakeDetectionTimeoutMillis",
@@ -173,20 +176,10 @@ const TLS_KEYS: readonly ConfigKey[] = [
 
 /** Keys about security between servers. */
 const QUORUM_SECURITY_KEYS: readonly ConfigKey[] = [
-  fromLine(
-    noEffect("portUnification", "Accepts TLS and plain peers on one port.", NO_QUORUM_TLS),
-    "boolean",
-  ),
   refusedInQuorum("quorum.auth.enableSasl", "Authenticates peers.", NO_QUORUM_SASL),
   refusedInQuorum("quorum.auth.learnerRequireSasl", "Requires it of leaders.", NO_QUORUM_SASL),
   refusedInQuorum("quorum.auth.serverRequireSasl", "Requires it of learners.", NO_QUORUM_SASL),
   fromLine(noEffect("quorum.auth.*", "How peers are authenticated.", NO_QUORUM_SASL)),
-  refusedInQuorum("sslQuorum", "Encrypts the connections between servers.", NO_QUORUM_TLS),
-  fromLine(
-    noEffect("sslQuorumReloadCertFiles", "Loads changed certificates.", NO_QUORUM_TLS),
-    "boolean",
-  ),
-  noEffect("ssl.quorum.*", "How TLS works between servers.", NO_QUORUM_TLS),
 ];
 
 /** Keys about authentication, access and encryption. */

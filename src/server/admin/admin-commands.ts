@@ -13,6 +13,7 @@ import { reportCommands } from "./report-commands.ts";
 import type { ServerFacts } from "./server-facts.ts";
 import { settingsCommands } from "./settings-commands.ts";
 import { createSnapshotCommands } from "./snapshot-commands.ts";
+import { createTlsCommands } from "./tls-commands.ts";
 import type { TraceMask } from "./trace-mask.ts";
 
 /** A request for a command. */
@@ -46,6 +47,7 @@ export class AdminCommands {
       ...leadershipCommands,
       ...memberCommands,
       ...settingsCommands,
+      ...createTlsCommands(),
       ...createSnapshotCommands(facts.config.admin, facts.clock, logger),
     ];
     for (const command of this.#commands) {

@@ -1,5 +1,5 @@
 /**
- * The admin server: ZooKeeper's commands and Ensemble's probes over plain HTTP, on a port of its
+ * The admin server: ZooKeeper's commands and Ensemble's probes over HTTP(S), on a port of its
  * own. By default it listens on loopback only, because anybody who reaches it may transfer the
  * leadership, unless the root node's ACL forbids it.
  *
@@ -17,6 +17,8 @@ import type { AdminConfig } from "../../config/index.ts";
 import { listen } from "../net/endpoint.ts";
 import { ListenError } from "../net/listen-error.ts";
 import { peerAddress } from "../net/socket-address.ts";
+import { serveHttps } from "../tls/index.ts";
+import type { ServerTls } from "../tls/index.ts";
 import { AdminCommands } from "./admin-commands.ts";
 import { allowMethods } from "./allowed-methods.ts";
 import type { Method } from "./allowed-methods.ts";
@@ -28,6 +30,7 @@ export interface AdminServerOptions {
   readonly config: AdminConfig;
   readonly commands: AdminCommands;
   readonly probes: Probes;
+  readonly tls: ServerTls;
   readonly logger: Logger;
 }
 
@@ -46,6 +49,7 @@ export class AdminServer {
     const { idleTimeoutMs } = options.config;
     const timeouts = { headersTimeout: HEADERS_TIMEOUT_MS, keepAliveTimeout: idleTimeoutMs };
     this.#server = createServer(timeouts, createApp(options));
+    serveHttps(this.#server, options.tls, "admin");
     this.#server.maxConnections = CONNECTIONS_MAX;
     this.#server.setTimeout(idleTimeoutMs);
   }

@@ -10,6 +10,7 @@
 import { diskCause } from "./disk-checks.ts";
 import type { Readiness, ReadinessCause } from "./readiness.ts";
 import type { ServerFacts } from "./server-facts.ts";
+import { findTlsWarnings } from "./tls-commands.ts";
 
 /** Body of a probe's answer; `status` determines the HTTP status code. */
 export type ProbeAnswer =
@@ -48,9 +49,13 @@ export class Probes {
   }
 
   /** @param excluded - codes of causes that the caller wants to ignore. */
-  readyz(excluded: readonly string[] = []): ProbeAnswer {
+  readyz(
+    excluded: readonly string[] = [],
+  ): ProbeAnswer & { readonly warnings?: readonly ReadinessCause[] } {
     const causes = this.#readiness.causes().filter(({ code }) => !excluded.includes(code));
-    return causes.length === 0 ? { status: "ok" } : { status: "no", causes };
+    const answer: ProbeAnswer = causes.length === 0 ? { status: "ok" } : { status: "no", causes };
+    const warnings = findTlsWarnings(this.#facts);
+    return warnings.length === 0 ? answer : { ...answer, warnings };
   }
 
   #checkService(): ReadinessCause | null {

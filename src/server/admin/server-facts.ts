@@ -18,6 +18,8 @@ import type { EnsembleView } from "../reconfig/index.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { SettingsInForce } from "../settings-in-force.ts";
 import type { ConnectionStatistics } from "../metrics/statistics.ts";
+import type { PeerGate } from "../peers/peer-gate.ts";
+import type { ServerTls } from "../tls/index.ts";
 import type { Double } from "./java-text.ts";
 
 /** The version that `srvr` and similar commands report; tools parse the number in front. */
@@ -66,6 +68,8 @@ export interface ServerParts {
 }
 
 export interface ServerFactsOptions {
+  readonly tls: ServerTls;
+  readonly gate: PeerGate;
   readonly config: ServerConfig;
   readonly settings: SettingsInForce;
   readonly sid: bigint;
@@ -75,6 +79,8 @@ export interface ServerFactsOptions {
 const modes = { leading: "leader", following: "follower", observing: "observer" } as const;
 
 export class ServerFacts {
+  readonly tls: ServerTls;
+  readonly gate: PeerGate;
   readonly config: ServerConfig;
   readonly settings: SettingsInForce;
   readonly sid: bigint;
@@ -83,7 +89,9 @@ export class ServerFacts {
   #parts: ServerParts | undefined;
   #ports: ListeningPorts = { plainPort: 0, securePort: 0 };
 
-  constructor({ config, settings, sid, clock }: ServerFactsOptions) {
+  constructor({ config, settings, sid, clock, tls, gate }: ServerFactsOptions) {
+    this.tls = tls;
+    this.gate = gate;
     this.config = config;
     this.settings = settings;
     this.sid = sid;

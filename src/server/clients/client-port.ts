@@ -4,6 +4,7 @@
  */
 import { createServer } from "node:net";
 import type { AddressInfo, Server, Socket } from "node:net";
+import { detectTls } from "../net/detect-tls.ts";
 import { isSameEndpoint, listen } from "../net/endpoint.ts";
 import type { Endpoint } from "../net/endpoint.ts";
 
@@ -26,9 +27,6 @@ export interface ClientPortHandlers {
   /** Takes a client that begins a TLS handshake; absent without TLS. */
   readonly tls?: (socket: Socket) => void;
 }
-
-/** First byte of a TLS connection: a handshake record. No frame and no four-letter word has it. */
-const TLS_HANDSHAKE_BYTE = 0x16;
 
 export class ClientPort {
   readonly #options: ClientPortOptions;
@@ -92,16 +90,8 @@ export class ClientPort {
 
   /** Lets the first byte decide between plain and TLS. */
   #peek(socket: Socket, plain: (socket: Socket) => void, tls: (socket: Socket) => void): void {
-    const destroy = (): void => {
-      socket.destroy();
-    };
-    socket.on("error", destroy);
-    socket.setTimeout(this.#options.silenceTimeoutMs, destroy);
-    socket.once("data", (chunk: Buffer) => {
-      socket.setTimeout(0, destroy);
-      socket.pause();
-      socket.unshift(chunk);
-      if (chunk[0] === TLS_HANDSHAKE_BYTE) {
+    detectTls(socket, this.#options.silenceTimeoutMs, (isTls) => {
+      if (isTls) {
         tls(socket);
       } else {
         plain(socket);

@@ -14,7 +14,8 @@ import type { RateLimitedLog } from "../limits/index.ts";
 import { readFileDescriptors } from "../metrics/file-descriptors.ts";
 import { isLoopback, peerAddress } from "../net/socket-address.ts";
 import type { Endpoint } from "../net/endpoint.ts";
-import type { TlsAcceptor, TlsHandlers } from "../tls/index.ts";
+import { TlsAcceptor, subjectName } from "../tls/index.ts";
+import type { Credentials, TlsHandlers } from "../tls/index.ts";
 
 export interface ClientPortsOptions {
   readonly config: ServerConfig;
@@ -22,10 +23,8 @@ export interface ClientPortsOptions {
   readonly gate: ClientGate;
   /** Called with each new connection. */
   readonly added: (connection: ClientConnection) => void;
-  /**
-   * The class, or null without TLS. It is loaded only for TLS, because its libraries take 20 MB.
-   */
-  readonly tlsAcceptor: typeof TlsAcceptor | null;
+  /** Null without TLS. */
+  readonly credentials: Credentials | null;
 }
 
 /** Log messages for refused connections, by the limit that they exceed. */
@@ -43,8 +42,7 @@ export class ClientPorts {
   readonly #plain: ClientPort | null;
   readonly #secure: ClientPort | null;
 
-  /** @throws ConfigError when a key store or trust store cannot be used. */
-  constructor({ config, complaints, gate, added, tlsAcceptor }: ClientPortsOptions) {
+  constructor({ config, complaints, gate, added, credentials }: ClientPortsOptions) {
     this.#config = config;
     this.#complaints = complaints;
     this.#gate = gate;
@@ -54,11 +52,9 @@ export class ClientPorts {
       this.#countPlain(socket);
       this.#add(socket, { subject: null, isSecure: false });
     };
-    const acceptor =
-      config.tls === null || tlsAcceptor === null
-        ? null
-        : new tlsAcceptor(config.tls, complaints, this.#tlsHandlers());
-    const tls = acceptor === null ? {} : { tls: acceptor.accept };
+    const acceptor = new TlsAcceptor(complaints, this.#tlsHandlers());
+    const tls =
+      credentials === null ? {} : { tls: (socket: Socket) => acceptor.accept(socket, credentials) };
     const { clientPort, clientPortAddress, secureClientPort, secureClientPortAddress } = config;
     const takesBoth = config.clientPortUnification;
     this.#plain = this.#port(
@@ -137,7 +133,8 @@ export class ClientPorts {
 
   #tlsHandlers(): TlsHandlers {
     return {
-      secured: (socket, subject) => {
+      secured: (socket, certificate) => {
+        const subject = certificate && subjectName(certificate);
         // With `client.portUnification`, clients with TLS may use the plain port, too.
         const isSecure = this.#secure !== null && socket.localPort === this.#secure.port;
         this.#add(socket, { subject, isSecure });

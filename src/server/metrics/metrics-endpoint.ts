@@ -1,17 +1,21 @@
 /**
- * The HTTP endpoint for Prometheus: `GET /metrics` in the text format, and nothing else. As in
- * ZooKeeper, there is no access control; `metricsProvider.httpHost` determines who can reach it.
+ * The HTTP endpoint for Prometheus: `GET /metrics` in the text format, and nothing else. Only
+ * client certificates control the access; `metricsProvider.httpHost` determines who can reach it.
  */
 import { createServer } from "node:http";
 import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import type { Logger } from "../../observe/index.ts";
 import { listen } from "../net/endpoint.ts";
+import { serveHttps } from "../tls/index.ts";
+import type { ServerTls } from "../tls/index.ts";
 
 export interface MetricsEndpointOptions {
   readonly host: string;
   /** Port to listen on; 0 takes any free port. */
   readonly port: number;
+  /** Null for plain HTTP. */
+  readonly tls: ServerTls | null;
   readonly logger: Logger;
   /** Returns the metrics as text; `contentType` is the MIME type of this text. */
   readonly scrape: () => Promise<string>;
@@ -30,6 +34,7 @@ export class MetricsEndpoint {
     this.#server = createServer((request, response) => {
       this.#answer(request, response);
     });
+    if (options.tls !== null) serveHttps(this.#server, options.tls, "metrics");
     this.#server.maxConnections = CONNECTIONS_MAX;
   }
 
@@ -40,12 +45,13 @@ export class MetricsEndpoint {
 
   /** Starts to listen. @throws ListenError when the port is not available. */
   async listen(): Promise<void> {
-    const { host, port, logger } = this.#options;
+    const { host, port, tls, logger } = this.#options;
     await listen(this.#server, { host, port }, { what: "metrics" });
     this.#server.on("error", (error) => {
       logger.warn("Metrics endpoint failed", { error });
     });
-    logger.info("Metrics are served", { url: `http://${host}:${this.port}/metrics` });
+    const scheme = tls === null ? "http" : "https";
+    logger.info("Metrics are served", { url: `${scheme}://${host}:${this.port}/metrics` });
   }
 
   close(): void {

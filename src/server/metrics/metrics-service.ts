@@ -6,6 +6,7 @@
  */
 import type { Logger, Summary } from "../../observe/index.ts";
 import type { MetricsConfig } from "../../config/index.ts";
+import type { ServerTls } from "../tls/index.ts";
 import { formatMetricPairs } from "./metric-pairs.ts";
 import type { MetricPair } from "./metric-pairs.ts";
 import type { Reading } from "./metric-row.ts";
@@ -20,14 +21,16 @@ export class MetricsService {
   readonly #config: MetricsConfig;
   readonly #sources: MetricSources;
   readonly #logger: Logger;
-  #endpoint: MetricsEndpoint | undefined;
+  readonly #tls: ServerTls;
+  #endpoints: readonly MetricsEndpoint[] = [];
   /** The reading for the current scrape, taken once for all rows. */
   #reading: Reading;
   #rotation: NodeJS.Timeout | undefined;
   /** The values of the counters at the last reset, by name. */
   #before: ReadonlyMap<string, number> = new Map();
 
-  constructor(config: MetricsConfig, sources: MetricSources, logger: Logger) {
+  constructor(config: MetricsConfig, sources: MetricSources, logger: Logger, tls: ServerTls) {
+    this.#tls = tls;
     this.#config = config;
     this.#sources = sources;
     this.#logger = logger;
@@ -41,9 +44,8 @@ export class MetricsService {
    */
   async start(): Promise<void> {
     if (this.#config.provider !== "prometheus") return;
-    const endpoint = await this.#createEndpoint();
-    this.#endpoint = endpoint;
-    await endpoint.listen();
+    this.#endpoints = await this.#createEndpoints();
+    for (const endpoint of this.#endpoints) await endpoint.listen();
     this.#rotation = setInterval(() => {
       this.#rotate();
     }, ROTATE_EVERY_MS);
@@ -52,7 +54,7 @@ export class MetricsService {
 
   stop(): void {
     clearInterval(this.#rotation);
-    this.#endpoint?.close();
+    for (const endpoint of this.#endpoints) endpoint.close();
   }
 
   /** Returns what `mntr` shows besides version and role; names do not have the prefix `zk_` yet. */
@@ -78,17 +80,20 @@ export class MetricsService {
     for (const summary of this.#summaries()) summary.reset();
   }
 
-  /** Creates the endpoint. Loads prom-client only here, because it takes 20 MB of memory. */
-  async #createEndpoint(): Promise<MetricsEndpoint> {
+  /** Creates the endpoints. Loads prom-client only here, because it takes 20 MB of memory. */
+  async #createEndpoints(): Promise<MetricsEndpoint[]> {
     const { createRegistry } = await import("./metrics-registry.ts");
-    const { host, port, exportRuntime } = this.#config;
+    const { host, port, httpsPort, exportRuntime } = this.#config;
     const registry = createRegistry(METRIC_ROWS, () => this.#reading, exportRuntime);
     const scrape = (): Promise<string> => {
       this.#reading = this.#read();
       return registry.metrics();
     };
     const { contentType } = registry;
-    return new MetricsEndpoint({ host, port, logger: this.#logger, scrape, contentType });
+    const shared = { host, logger: this.#logger, scrape, contentType };
+    const at = (number: number | null, tls: ServerTls | null): MetricsEndpoint[] =>
+      number === null ? [] : [new MetricsEndpoint({ ...shared, port: number, tls })];
+    return [...at(port, null), ...at(httpsPort, this.#tls)];
   }
 
   #read(): Reading {

@@ -6,6 +6,7 @@ import type { Summary } from "../../observe/index.ts";
 import type { FileDescriptors } from "./file-descriptors.ts";
 import type { QuotaGauge } from "./quota-gauges.ts";
 import type { ServerMetrics } from "./server-metrics.ts";
+import type { TlsGauges } from "./tls-gauges.ts";
 
 /** Gauges of a server that leads a quorum. */
 export interface LeaderGauges {
@@ -54,6 +55,8 @@ export interface ServerGauges {
   readonly quotaRefusals: ReadonlyMap<string, number>;
   /** Whether this server cannot open its quorum port: if it led, learners could not connect. */
   readonly isQuorumPortMissing: boolean;
+  /** Null on a server without TLS. */
+  readonly tls: TlsGauges | null;
   readonly isDiskFull: boolean;
   /** Whether one sync has taken too long, and is still under way. */
   readonly isDiskStalled: boolean;

@@ -7,7 +7,6 @@
  * These connections are silent between elections, and a firewall may drop them meanwhile. So a peer
  * that does not answer is dialled again, and the new connection replaces the old one.
  */
-import { createConnection } from "node:net";
 import type { LookupFunction, Socket } from "node:net";
 import type { Logger } from "../../observe/index.ts";
 import {
@@ -21,6 +20,8 @@ import {
 } from "../../wire/index.ts";
 import type { ElectionGreeting, Notification } from "../../wire/index.ts";
 import type { PeerOddities } from "./peer-oddities.ts";
+import { plainTransport } from "./peer-transport.ts";
+import type { PeerTransport } from "./peer-transport.ts";
 import { isSameEndpoint } from "../net/endpoint.ts";
 import type { Endpoint } from "../net/endpoint.ts";
 import { HeldPort } from "../net/held-port.ts";
@@ -41,6 +42,8 @@ export interface ElectionNetworkOptions {
   readonly tcpKeepAlive: boolean;
   /** Resolves the host names of peers. @default the system's resolver */
   readonly lookup?: LookupFunction | undefined;
+  /** @default plain TCP */
+  readonly transport?: PeerTransport;
   readonly logger: Logger;
   readonly oddities: PeerOddities;
   readonly received: (from: bigint, notification: Notification) => void;
@@ -76,6 +79,7 @@ export class ElectionNetwork {
   readonly #dialled = new Map<bigint, Endpoint>();
   readonly #unanswered = new Map<bigint, Unanswered>();
   readonly #port: HeldPort;
+  readonly #transport: PeerTransport;
   /** The address of the election port that this server announces to others. */
   #address: string;
   /** Failed attempts to listen since the start; undefined after the first success. */
@@ -85,12 +89,14 @@ export class ElectionNetwork {
   constructor(options: ElectionNetworkOptions) {
     this.#options = options;
     this.#address = options.address;
+    this.#transport = options.transport ?? plainTransport;
     this.#port = new HeldPort({
       what: "election",
       sockets: { noDelay: true, keepAlive: options.tcpKeepAlive },
-      accept: (socket) => {
-        this.#accept(socket);
-      },
+      accept: this.#transport.guard("election", (socket) => {
+        if (this.#isClosed) socket.destroy();
+        else this.#accept(socket);
+      }),
       attempted: (problem) => {
         this.#noteAttempt(problem);
       },
@@ -165,12 +171,8 @@ export class ElectionNetwork {
     this.#dialing.add(to);
     this.#dialled.set(to, endpoint);
     const { host, port } = endpoint;
-    const options = { host, port, noDelay: true, keepAlive: tcpKeepAlive };
-    const socket = createConnection(lookup === undefined ? options : { ...options, lookup });
-    this.#track(socket);
-    socket.setTimeout(connectTimeoutMs, () => socket.destroy());
-    socket.once("close", () => this.#dialing.delete(to));
-    socket.once("connect", () => {
+    const options = { host, port, keepAlive: tcpKeepAlive, lookup };
+    const socket = this.#transport.dial("election", options, () => {
       socket.setTimeout(0);
       const greeting = encodeElectionGreeting({ sid, address: this.#address });
       if (to > sid) {
@@ -182,6 +184,9 @@ export class ElectionNetwork {
       this.#dialing.delete(to);
       this.#connect(to, socket, Buffer.alloc(0));
     });
+    this.#track(socket);
+    socket.setTimeout(connectTimeoutMs, () => socket.destroy());
+    socket.once("close", () => this.#dialing.delete(to));
   }
 
   #accept(socket: Socket): void {
@@ -204,11 +209,13 @@ export class ElectionNetwork {
       }
     };
     socket.on("data", onData);
+    socket.resume();
   }
 
   #welcome(greeting: ElectionGreeting, socket: Socket, rest: Buffer): void {
     const { sid } = this.#options;
     const { sid: from } = greeting;
+    if (!this.#transport.confirm(socket, from)) return;
     const oddity = this.#oddityOf(from);
     if (oddity !== undefined) {
       this.#options.oddities.note(oddity, { sid: from, remote: peerAddress(socket) });

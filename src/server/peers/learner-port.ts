@@ -7,6 +7,8 @@ import type { Logger } from "../../observe/index.ts";
 import type { Endpoint } from "../net/endpoint.ts";
 import { HeldPort } from "../net/held-port.ts";
 import type { ListenError } from "../net/listen-error.ts";
+import { plainTransport } from "./peer-transport.ts";
+import type { PeerTransport } from "./peer-transport.ts";
 
 /**
  * Most connections that may wait, more than an ensemble has servers. Further ones must try again.
@@ -24,6 +26,7 @@ export class LearnerPort {
   readonly #port: HeldPort;
   /** Connections that wait to be admitted; undefined while connections need not wait. */
   #waiting: Map<Socket, NodeJS.Timeout> | undefined = new Map();
+  #isHeld = false;
 
   /**
    * @param accept is called with each connection, which is not read yet.
@@ -33,15 +36,18 @@ export class LearnerPort {
     accept: (socket: Socket) => void,
     logger: Logger,
     attempted?: (problem: ListenError | undefined) => void,
+    transport: PeerTransport = plainTransport,
   ) {
     this.#accept = accept;
     this.#port = new HeldPort({
       what: "learner",
       sockets: { noDelay: true, pauseOnConnect: true },
-      accept: (socket) => {
-        if (this.#waiting === undefined) this.#accept(socket);
+      accept: transport.guard("quorum", (socket) => {
+        // A handshake may end after the port was released.
+        if (!this.#isHeld) socket.destroy();
+        else if (this.#waiting === undefined) this.#accept(socket);
         else this.#wait(socket, this.#waiting);
-      },
+      }),
       ...(attempted === undefined ? {} : { attempted }),
       logger,
     });
@@ -54,10 +60,12 @@ export class LearnerPort {
 
   /** Listens at `endpoint` only, until `release`; resolves after the first attempt. */
   async hold(endpoint: Endpoint): Promise<void> {
+    this.#isHeld = true;
     await this.#port.hold(endpoint);
   }
 
   release(): void {
+    this.#isHeld = false;
     this.#port.release();
     for (const socket of this.#waiting?.keys() ?? []) socket.destroy();
   }

@@ -29,10 +29,11 @@ export class LearnerPorts {
     const accept = (socket: Socket): void => {
       links.accept(socket);
     };
-    this.#quorum = new LearnerPort(accept, logger, (problem) => {
+    const attempted = (problem: ListenError | undefined): void => {
       peer.isReachable = problem === undefined;
-    });
-    this.#observers = new LearnerPort(accept, logger);
+    };
+    this.#quorum = new LearnerPort(accept, logger, attempted, links.transport);
+    this.#observers = new LearnerPort(accept, logger, undefined, links.transport);
     this.#observers.admit();
   }
 

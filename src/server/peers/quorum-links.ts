@@ -3,7 +3,6 @@
  * and from this server to its leader or a follower. This class moves packets and snapshot bodies;
  * the core interprets them. Packets that are queued during a turn leave in one write at its end.
  */
-import { createConnection } from "node:net";
 import type { LookupFunction, Socket } from "node:net";
 import type { Logger } from "../../observe/index.ts";
 import {
@@ -18,6 +17,8 @@ import type { LinkId } from "../../zab/index.ts";
 import type { Endpoint } from "../net/endpoint.ts";
 import { LinkOutput } from "./link-output.ts";
 import type { BodyPieces } from "./link-output.ts";
+import { plainTransport } from "./peer-transport.ts";
+import type { PeerTransport } from "./peer-transport.ts";
 import { formatSocketAddress, peerAddress } from "../net/socket-address.ts";
 
 export interface QuorumLinkHandlers {
@@ -42,6 +43,8 @@ export interface QuorumLinkOptions {
   readonly dataBytesMax: number;
   /** Resolves the host names of leaders. @default the system's resolver */
   readonly lookup?: LookupFunction | undefined;
+  /** @default plain TCP */
+  readonly transport?: PeerTransport;
   readonly logger: Logger;
 }
 
@@ -75,7 +78,12 @@ const CLOSE_TIMEOUT_MS = 1000;
 /** Least time between two reports of progress, in ms. */
 const PROGRESS_EVERY_MS = 50;
 
+function isIntroduction({ type }: QuorumPacket): boolean {
+  return type === PacketType.followerInfo || type === PacketType.observerInfo;
+}
+
 export class QuorumLinks {
+  readonly transport: PeerTransport;
   readonly #handlers: QuorumLinkHandlers;
   readonly #dataBytesMax: number;
   readonly #lookup: LookupFunction | undefined;
@@ -87,6 +95,7 @@ export class QuorumLinks {
   #nextInbound: LinkId = 2;
 
   constructor(handlers: QuorumLinkHandlers, options: QuorumLinkOptions) {
+    this.transport = options.transport ?? plainTransport;
     this.#handlers = handlers;
     this.#dataBytesMax = options.dataBytesMax;
     this.#lookup = options.lookup;
@@ -107,13 +116,11 @@ export class QuorumLinks {
    * moment.
    */
   dial(id: LinkId, { host, port }: Endpoint): void {
-    const lookup = this.#lookup === undefined ? {} : { lookup: this.#lookup };
-    const socket = createConnection({ host, port, noDelay: true, ...lookup });
-    socket.setTimeout(CONNECT_TIMEOUT_MS, () => socket.destroy());
-    socket.once("connect", () => {
+    const socket = this.transport.dial("quorum", { host, port, lookup: this.#lookup }, () => {
       socket.setTimeout(0);
       this.#handlers.opened(id);
     });
+    socket.setTimeout(CONNECT_TIMEOUT_MS, () => socket.destroy());
     this.#attach(id, socket);
   }
 
@@ -215,6 +222,15 @@ export class QuorumLinks {
     this.#dirty.clear();
   }
 
+  /** @throws WireError when the learner may not have the id that it states. */
+  #confirm(socket: Socket, { data }: QuorumPacket): void {
+    // The core refuses an introduction without an id.
+    if (data === null || data.length < 8) return;
+    const sid = data.readBigInt64BE(0);
+    if (this.transport.confirm(socket, sid)) return;
+    throw new WireError("bad-value", `The learner's certificate is not that of server ${sid}`);
+  }
+
   #noteProgress(link: Link): void {
     const nowMs = performance.now();
     if (nowMs - link.progressAtMs < PROGRESS_EVERY_MS) return;
@@ -250,6 +266,7 @@ export class QuorumLinks {
       packet: (packet) => {
         link.receivedCount += 1;
         if (packet.type === PacketType.request) link.requestCount += 1;
+        else if (isIntroduction(packet)) this.#confirm(socket, packet);
         this.#handlers.packet(id, packet);
       },
       snapshot: (packet) => this.#handlers.snapshot(id, packet),

@@ -42,6 +42,11 @@ export class EnsembleView {
     return this.#lastSeen;
   }
 
+  /** The lines of the configuration in force, and those of the proposed one. */
+  get lines(): ServerSpec[] {
+    return [...this.#active.servers.values(), ...(this.#lastSeen?.servers.values() ?? [])];
+  }
+
   /**
    * This server's line in the newest configuration that had it as a member, so that it can be
    * reached after its removal. Undefined on a standalone server.

@@ -7,6 +7,7 @@ import type { DecodedTxn } from "../../wire/index.ts";
 import type { FrameLimits, Membership, Peer, PeerEvent } from "../../zab/index.ts";
 import type { LoadOptions } from "./load-state.ts";
 import type { PeerOddities } from "../peers/peer-oddities.ts";
+import type { PeerTransport } from "../peers/peer-transport.ts";
 import type { Endpoint } from "../net/endpoint.ts";
 import type { LearnerEndpoints } from "../peers/learner-ports.ts";
 import type { ReplicatedTreeOptions } from "./replicated-tree.ts";
@@ -36,6 +37,7 @@ export interface ReplicaOptions extends ReplicatedTreeOptions, LearnerEndpoints 
   readonly configChanged: (active: Membership, lastSeen: Membership | undefined) => void;
   /** Resolves the host names of peers. @default the system's resolver */
   readonly lookup: LookupFunction | undefined;
+  readonly transport: PeerTransport;
   readonly oddities: PeerOddities;
   readonly packetBytesMax: number;
   /** The same object that the core keeps up to date. */

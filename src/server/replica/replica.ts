@@ -361,7 +361,7 @@ export class Replica {
   }
 
   #createLinks(): QuorumLinks {
-    const { logger, metrics, packetBytesMax, lookup } = this.#options;
+    const { logger, metrics, packetBytesMax, lookup, transport } = this.#options;
     const handlers = {
       accepted: (link: LinkId): void => {
         this.schedule();
@@ -401,7 +401,7 @@ export class Replica {
           },
         }),
     };
-    return new QuorumLinks(handlers, { dataBytesMax: packetBytesMax, lookup, logger });
+    return new QuorumLinks(handlers, { dataBytesMax: packetBytesMax, lookup, transport, logger });
   }
 
   #fail(error: unknown): void {

@@ -1,3 +1,14 @@
-/** Public API of `server/tls/`: TLS for clients' connections. */
+/** Public API of `server/tls/`: certificates, and TLS for all ports. */
+export { describeNames, namesHost } from "./certificate-names.ts";
+export { Credentials } from "./credentials.ts";
+export { dialTls, explainDialError } from "./dial-tls.ts";
+export type { DialOptions } from "./dial-tls.ts";
+export { chainEndMs } from "./flaws.ts";
+export { probeMembers } from "./probe-members.ts";
+export type { MemberProbe } from "./probe-members.ts";
+export { revokes } from "./revocation-lists.ts";
+export { serveHttps } from "./serve-https.ts";
+export { ServerTls } from "./server-tls.ts";
+export { subjectName } from "./subject-name.ts";
 export { TlsAcceptor } from "./tls-acceptor.ts";
 export type { TlsHandlers } from "./tls-acceptor.ts";

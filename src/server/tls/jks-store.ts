@@ -1,10 +1,11 @@
 /** Reads JKS, Java's own store format, with `jks-js`. */
 import { X509Certificate, createPrivateKey } from "node:crypto";
-import { decrypt, parseJks } from "jks-js";
+import { loadJks } from "./libraries.ts";
 import type { StoreContent } from "./store-content.ts";
 
 /** @throws Error when the store is damaged, or `password` does not open it and its first key. */
 export function readJksStore(bytes: Buffer, password: string): StoreContent {
+  const { decrypt, parseJks } = loadJks();
   const entries = parseJks(bytes, password);
   const keyEntry = entries.find((entry) => "protectedPrivateKey" in entry);
   return {

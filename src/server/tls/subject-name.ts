@@ -3,11 +3,10 @@
  * `X500Principal.getName`. Access lists and the super user's name are compared with it character by
  * character. Node's own text form does not distinguish all names.
  */
-import forge from "node-forge";
+import type forge from "node-forge";
 import type { X509Certificate } from "node:crypto";
 import { WireError } from "../../wire/index.ts";
-
-const { asn1 } = forge;
+import { loadForge } from "./libraries.ts";
 
 type Node = forge.asn1.Asn1;
 
@@ -29,6 +28,7 @@ const textTypes: ReadonlySet<number> = new Set([0x0c, 0x13, 0x14, 0x16, 0x1b, 0x
 
 /** Returns the name of the certificate's owner; its last part comes first. */
 export function subjectName(certificate: X509Certificate): string {
+  const { asn1 } = loadForge();
   const [tbs] = children(asn1.fromDer(certificate.raw.toString("latin1")));
   const fields = children(tbs);
   // The version comes first, but is optional; serial number, signature, issuer, validity follow.
@@ -41,6 +41,7 @@ export function subjectName(certificate: X509Certificate): string {
 }
 
 function formatAttribute(attribute: Node): string {
+  const { asn1 } = loadForge();
   const [typeNode, value] = children(attribute);
   const type = asn1.derToOid(bytesOf(typeNode));
   const keyword = keywords.get(type);

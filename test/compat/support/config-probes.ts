@@ -262,6 +262,9 @@ const probed = new Set([...LINES, ...PROPERTIES].map(({ key }) => key));
 const OF_ANOTHER_KIND: readonly string[] = [
   "secureClientPort",
   "admin.serverPort",
+  "admin.forceHttps",
+  "admin.needClientAuth",
+  "admin.portUnification",
   "client.portUnification",
   "enforce.auth.enabled",
 ];

@@ -38,6 +38,7 @@ function reading(gauges: Partial<Reading["gauges"]> = {}): Reading {
       quotas: [],
       quotaRefusals: new Map(),
       isQuorumPortMissing: false,
+      tls: null,
       isDiskFull: false,
       isDiskStalled: false,
       isQuarantined: false,

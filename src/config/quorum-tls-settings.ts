@@ -1,0 +1,83 @@
+/**
+ * TLS settings for the connections between servers: `sslQuorum`, `portUnification` and
+ * `ssl.quorum.*`. Nothing here opens a store.
+ */
+import type { ConfigError } from "./config-error.ts";
+import { ConfigValues } from "./config-values.ts";
+import type { QuorumTlsSettings } from "./port-tls.ts";
+import { parseProperties } from "./properties.ts";
+import { sortEntries } from "./sort-entries.ts";
+import { readPortTls } from "./tls-settings.ts";
+
+/**
+ * Reads the settings of a server in a quorum; returns null when it uses no TLS with other servers.
+ *
+ * @throws ConfigError for the first invalid setting.
+ */
+export function readQuorumTls(
+  values: ConfigValues,
+  isReplicated: boolean,
+  warnings: string[],
+): QuorumTlsSettings | null {
+  const warn = (key: string, what: string): void => {
+    warnings.push(`${values.describeKey(key)}: ${what}`);
+  };
+  const key = ["sslQuorum", "portUnification"].find((name) => values.boolean(name));
+  if (key === undefined) return null;
+  if (!isReplicated) {
+    warn(key, "has no effect on a server alone");
+    return null;
+  }
+  // ZooKeeper starts with such a file, and works until a server connects with TLS.
+  if (key === "portUnification" && values.text("ssl.quorum.keyStore.location") === null) {
+    warn(key, "has no effect without ssl.quorum.keyStore.location");
+    return null;
+  }
+  const settings = readSettings(values);
+  if (settings.clientAuth !== "need") {
+    warn("ssl.quorum.clientAuth", "anybody may connect as a server, without a certificate");
+  } else if (!settings.checksAccepted) {
+    const name = settings.checksDialled ? "clientHostnameVerification" : "hostnameVerification";
+    warn(`ssl.quorum.${name}`, "the owner of any trusted certificate may connect as a server");
+  }
+  return settings;
+}
+
+/**
+ * Parses the `ssl.quorum.*` lines of a file, for a program that connects to a quorum port.
+ *
+ * @throws ConfigError for the first invalid setting.
+ */
+export function parseQuorumTls(text: string, file: string): QuorumTlsSettings {
+  const values = new ConfigValues(file);
+  const quorumRefusals: ConfigError[] = [];
+  const lines = parseProperties(text, file).filter(({ key }) => key.includes("ssl.quorum."));
+  sortEntries(lines, {}, { values, serverLines: [], quorumRefusals, warnings: [] });
+  const [refusal] = quorumRefusals;
+  if (refusal !== undefined) throw refusal;
+  return readSettings(values);
+}
+
+function readSettings(values: ConfigValues): QuorumTlsSettings {
+  const tls = readPortTls(values, "ssl.quorum");
+  // Without one, Node would trust the public authorities.
+  if (tls.trustStore === null) {
+    throw values.error("ssl.quorum.trustStore.location", "the store of trusted certificates");
+  }
+  const checksDialled = values.boolean("ssl.quorum.hostnameVerification");
+  return {
+    ...tls,
+    dialsTls: values.boolean("sslQuorum"),
+    takesPlain: values.boolean("portUnification"),
+    checksDialled,
+    checksAccepted: checksDialled && values.boolean("ssl.quorum.clientHostnameVerification"),
+    guests: readGuests(values),
+  };
+}
+
+function readGuests(values: ConfigValues): string[] {
+  const key = "ensemble.ssl.quorum.guests";
+  const guests = (values.text(key)?.split(",") ?? []).map((name) => name.trim());
+  if (guests.every((name) => /^[\w:][\w:.-]*$/u.test(name))) return guests;
+  throw values.error(key, "host names or addresses without wildcards, separated by commas");
+}

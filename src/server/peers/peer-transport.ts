@@ -1,0 +1,26 @@
+/** How the ports between servers get their sockets, and the plain way to do that. */
+import { createConnection } from "node:net";
+import type { Socket } from "node:net";
+import type { DialOptions } from "../tls/index.ts";
+
+/** What a connection carries; `quorum` includes the port for observers. */
+export type PeerPortKind = "quorum" | "election";
+
+export type SocketTaker = (socket: Socket) => void;
+
+export interface PeerTransport {
+  /** Connects to a server; calls `connected` when the socket may be used. */
+  dial(kind: PeerPortKind, to: DialOptions, connected: () => void): Socket;
+  /** Returns the receiver of a port's sockets. `take` gets the admitted ones, perhaps paused. */
+  guard(kind: PeerPortKind, take: SocketTaker): SocketTaker;
+  /** Whether the other end of an accepted socket may have this id. If not, it is closed. */
+  confirm(socket: Socket, sid: bigint): boolean;
+}
+
+/** TCP without any check. */
+export const plainTransport: PeerTransport = {
+  dial: (_kind, to, connected) =>
+    createConnection({ ...to, noDelay: true }).once("connect", connected),
+  guard: (_kind, take) => take,
+  confirm: () => true,
+};

@@ -1,0 +1,47 @@
+/** Connects to a port between servers with TLS. The other end must prove to be the dialled host. */
+import { X509Certificate } from "node:crypto";
+import { isIP } from "node:net";
+import type { LookupFunction } from "node:net";
+import { connect } from "node:tls";
+import type { TLSSocket } from "node:tls";
+import type { QuorumTlsSettings } from "../../config/index.ts";
+import type { Endpoint } from "../net/endpoint.ts";
+import { describeNames, namesHost } from "./certificate-names.ts";
+import type { Credentials } from "./credentials.ts";
+
+export interface DialOptions extends Endpoint {
+  readonly keepAlive?: boolean;
+  readonly lookup?: LookupFunction | undefined;
+}
+
+/**
+ * Returns the socket, which emits `secureConnect` when the other end is verified. With TLS 1.3,
+ * that end judges this end's certificate afterwards, and closes the connection if it refuses it.
+ */
+export function dialTls(
+  credentials: Credentials<QuorumTlsSettings>,
+  { host, port, lookup, keepAlive = false }: DialOptions,
+): TLSSocket {
+  const socket = connect({
+    host,
+    port,
+    lookup,
+    // Java refuses a handshake whose server name is not a strict host name.
+    servername: isIP(host) === 0 && /^[a-z\d.-]*[a-z\d]$/iu.test(host) ? host : "",
+    secureContext: credentials.refresh().context,
+    // The default would depend on the environment.
+    rejectUnauthorized: true,
+    checkServerIdentity: (_name, { raw }) => {
+      const certificate = new X509Certificate(raw);
+      if (!credentials.settings.checksDialled || namesHost(certificate, host)) return undefined;
+      return new Error(`its certificate is for '${describeNames(certificate)}', not for ${host}`);
+    },
+  });
+  return socket.setNoDelay(true).setKeepAlive(keepAlive);
+}
+
+/** Explains an error of a socket from `dialTls` before its `secureConnect`. */
+export function explainDialError(error: NodeJS.ErrnoException): string {
+  if (error.code !== "ECONNRESET") return error.message.trim();
+  return "it ended the handshake: it accepts no TLS, or refuses this server's certificate";
+}

@@ -1,0 +1,33 @@
+/**
+ * Puts TLS in front of an HTTP server. Node's HTTPS server can neither share a port with plain HTTP
+ * nor trust an intermediate authority alone.
+ */
+import type { Server } from "node:http";
+import type { Socket } from "node:net";
+import { assertDefined } from "../../base/index.ts";
+import { detectTls } from "../net/detect-tls.ts";
+import type { ServerTls } from "./server-tls.ts";
+import { TlsAcceptor } from "./tls-acceptor.ts";
+
+/** Does nothing if `use` has no TLS. The server still listens, and keeps its limits. */
+export function serveHttps(server: Server, tls: ServerTls, use: "admin" | "metrics"): void {
+  if (tls[use] === null) return;
+  const listeners = server.listeners("connection");
+  const serve = (socket: Socket): void => {
+    if (server.listening) for (const listener of listeners) listener.call(server, socket);
+    else socket.destroy();
+  };
+  const acceptor = new TlsAcceptor(tls.log, { secured: serve });
+  server.removeAllListeners("connection").on("connection", (socket: Socket) => {
+    const credentials = assertDefined(tls[use], "HTTPS stays on while a server runs");
+    const { takesPlain, handshakeTimeoutMs } = credentials.settings;
+    detectTls(socket, handshakeTimeoutMs, (isTls) => {
+      if (isTls || !takesPlain) {
+        acceptor.accept(socket, credentials);
+      } else {
+        serve(socket);
+        socket.resume();
+      }
+    });
+  });
+}

@@ -1,0 +1,145 @@
+/**
+ * All credentials of one server. This class looks for changed files regularly, and applies reloaded
+ * settings of TLS between servers. Without TLS it holds nothing and starts no timer.
+ */
+import type { Clock } from "../../base/index.ts";
+import type {
+  HttpsSettings,
+  QuorumTlsSettings,
+  ServerConfig,
+  TlsSettings,
+} from "../../config/index.ts";
+import type { Logger } from "../../observe/index.ts";
+import type { ServerSpec } from "../../wire/index.ts";
+import { RateLimitedLog } from "../limits/index.ts";
+import { Credentials, findNewFlaw } from "./credentials.ts";
+import type { TlsUse } from "./credentials.ts";
+import { findMemberFlaws } from "./flaws.ts";
+import { filesError } from "./tls-files.ts";
+
+/** Milliseconds between two looks at the files. Each handshake has a look, too. */
+const LOOK_MS = 2000;
+
+export class ServerTls {
+  /** For warnings about handshakes, which anybody can cause. */
+  readonly log: RateLimitedLog;
+  readonly client: Credentials | null;
+  readonly metrics: Credentials<HttpsSettings> | null;
+  readonly #sid: bigint | null;
+  readonly #clock: Clock;
+  readonly #logger: Logger;
+  #admin: Credentials<HttpsSettings> | null;
+  #quorum: Credentials<QuorumTlsSettings> | null;
+  #members: () => readonly ServerSpec[];
+  #looked: (() => void) | undefined;
+  #timer: NodeJS.Timeout | undefined;
+
+  /** @throws ConfigError when a file cannot be used. */
+  constructor(config: ServerConfig, clock: Clock, logger: Logger) {
+    this.log = new RateLimitedLog(logger, clock);
+    this.#sid = config.myId;
+    this.#clock = clock;
+    this.#logger = logger;
+    this.#members = () => [...config.servers.values()];
+    this.client = this.#open("client", config.tls);
+    this.metrics = this.#open("metrics", config.metrics.https);
+    this.#admin = this.#open("admin", config.admin.https);
+    this.#quorum = this.#openQuorum(config.live.quorumTls);
+  }
+
+  get admin(): Credentials<HttpsSettings> | null {
+    return this.#admin;
+  }
+
+  get quorum(): Credentials<QuorumTlsSettings> | null {
+    return this.#quorum;
+  }
+
+  get all(): Credentials[] {
+    return [this.client, this.#quorum, this.#admin, this.metrics].filter((one) => one !== null);
+  }
+
+  /** Returns the hosts of one member, or of all. An id that no member has gives none. */
+  hostsOf(sid: bigint | null | "all"): string[] {
+    const members = this.#members().filter((member) => sid === "all" || member.sid === sid);
+    return [...new Set(members.flatMap(({ addresses }) => addresses.map(({ host }) => host)))];
+  }
+
+  /**
+   * Starts to follow the files and the members.
+   *
+   * @param members - returns the members in force, and those that are proposed.
+   * @param looked - called after each look at the files, and after a change of settings.
+   */
+  start(members: () => readonly ServerSpec[], looked: () => void): void {
+    this.#members = members;
+    this.#looked = looked;
+    for (const { use, flaws } of this.all) {
+      for (const { message: reason } of flaws) {
+        this.#logger.warn("TLS handshakes may fail with these files", { use, reason });
+      }
+    }
+    this.#look();
+  }
+
+  stop(): void {
+    clearTimeout(this.#timer);
+  }
+
+  /**
+   * Applies the settings of TLS between servers. The admin server follows, as it uses their stores.
+   *
+   * @throws ConfigError when the files cannot be used or have a new flaw; then nothing changes.
+   */
+  apply(next: ServerConfig): void {
+    const quorum = this.#openQuorum(next.live.quorumTls);
+    const admin = this.#reopenAdmin(next.admin.https);
+    refuseNewFlaw(quorum, this.#quorum);
+    refuseNewFlaw(admin, this.#admin);
+    this.#quorum = quorum;
+    this.#admin = admin;
+    this.#look();
+  }
+
+  #look(): void {
+    clearTimeout(this.#timer);
+    const { all } = this;
+    if (all.length === 0) return;
+    for (const credentials of all) credentials.refresh();
+    this.#looked?.();
+    this.#timer = setTimeout(() => this.#look(), LOOK_MS).unref();
+  }
+
+  #open<Settings extends TlsSettings>(
+    use: TlsUse,
+    settings: Settings | null,
+  ): Credentials<Settings> | null {
+    return settings && new Credentials(settings, { use, clock: this.#clock, logger: this.#logger });
+  }
+
+  #openQuorum(settings: QuorumTlsSettings | null): Credentials<QuorumTlsSettings> | null {
+    if (settings === null) return null;
+    const hosts = (): string[] => (settings.checksDialled ? this.hostsOf(this.#sid) : []);
+    return new Credentials(settings, {
+      use: "quorum",
+      clock: this.#clock,
+      logger: this.#logger,
+      moreFlaws: (files) => findMemberFlaws(files, hosts()),
+    });
+  }
+
+  /** Only the files change; the keys `admin.*` wait for a restart. */
+  #reopenAdmin(next: HttpsSettings | null): Credentials<HttpsSettings> | null {
+    if (this.#admin === null || next === null) return this.#admin;
+    const { settings } = this.#admin;
+    const { keyStore, crlFile } = next;
+    const trustStore = next.trustStore ?? settings.trustStore;
+    return this.#open("admin", { ...settings, keyStore, trustStore, crlFile });
+  }
+}
+
+function refuseNewFlaw(next: Credentials | null, before: Credentials | null): void {
+  if (next === null) return;
+  const flaw = findNewFlaw(next.flaws, before?.flaws ?? []);
+  if (flaw !== undefined) throw filesError(next.settings, `files that fit (${flaw.message})`);
+}

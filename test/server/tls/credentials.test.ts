@@ -1,0 +1,93 @@
+import { X509Certificate } from "node:crypto";
+import { describe, expect, test } from "vitest";
+import { parseQuorumTls } from "../../../src/config/index.ts";
+import { systemClock } from "../../../src/main/system-clock.ts";
+import { findMemberFlaws } from "../../../src/server/tls/flaws.ts";
+import { Credentials, chainEndMs, namesHost } from "../../../src/server/tls/index.ts";
+import { WarningLogger } from "../../storage/support/storage-world.ts";
+import { TestAuthority } from "../../support/certificates.ts";
+import { MountedSecret, fingerprintOf } from "../../support/mounted-secret.ts";
+import type { SecretContent } from "../../support/mounted-secret.ts";
+
+const HOUR_MS = 3_600_000;
+const authority = new TestAuthority();
+const other = new TestAuthority("Other");
+const subject = { CN: "one.example" };
+const own = authority.issue({ subject });
+const early = authority.issue({ subject, days: [0.25, 30] });
+const expired = authority.issue({ subject, days: [-2, -1] });
+const wildcard = authority.issue({ subject, hosts: ["*.zk.example"], addresses: ["::1"] });
+const numeric = authority.issue({ subject: { CN: "127.0.0.1" } });
+const good = { own, trusted: [authority], lists: authority.revoke([]) };
+
+function open(content: SecretContent = good) {
+  const secret = new MountedSecret(content);
+  const time = { nowMs: Date.now() };
+  const logger = new WarningLogger();
+  const settings = parseQuorumTls(
+    `${secret.lines()}ensemble.ssl.quorum.crlFile=${secret.crlFile}`,
+    "zoo.cfg",
+  );
+  const credentials = new Credentials(settings, {
+    use: "quorum",
+    clock: { ...systemClock, wallMs: () => time.nowMs },
+    logger,
+    moreFlaws: (files) => findMemberFlaws(files, [subject.CN]),
+  });
+  return { secret, time, logger, credentials };
+}
+
+describe("Credentials", () => {
+  test.each<[string, Partial<SecretContent>]>([
+    ["the certificate of its private key", { own: { ...own, key: early.key } }],
+    ["the certificate expired at", { own: expired }],
+    ["not for one.example", { own: wildcard }],
+    ["not an empty file", { trusted: [] }],
+    ["lacks the issuer", { trusted: [other], lists: other.revoke([]) }],
+    ["'CN=Other' has no revocation list", { trusted: [authority, other] }],
+    ["a revocation list expired at", { lists: authority.revoke([], -1) }],
+    ["whole sections", { lists: good.lists + good.lists.slice(0, 100) }],
+    ["a PEM file with revocation lists", { lists: "" }],
+  ])("keep the old files and warn once: %s", (reason, change) => {
+    const { secret, logger, credentials } = open();
+    const { files } = credentials;
+    secret.update(change);
+    credentials.refresh();
+    expect(credentials.refresh()).toBe(files);
+    expect(credentials.refusal).toContain(reason);
+    expect(logger.warnings).toHaveLength(1);
+    secret.update(good);
+    credentials.refresh();
+    expect(credentials.refusal).toBeNull();
+  });
+
+  test("take a certificate once it is valid, and count the end of its authority", () => {
+    const { secret, time, credentials } = open();
+    secret.update({ own: early });
+    expect(credentials.refresh().own.fingerprint256).toBe(fingerprintOf(own));
+    time.nowMs += 12 * HOUR_MS;
+    expect(credentials.refresh().own.fingerprint256).toBe(fingerprintOf(early));
+    const { validToDate } = new X509Certificate(authority.credentials.cert);
+    expect(chainEndMs(credentials.files)).toBe(validToDate.getTime());
+  });
+
+  test("take a renewal although an old flaw stays", () => {
+    const { secret, credentials } = open({ ...good, own: expired, trusted: [authority, other] });
+    secret.update({ own });
+    credentials.refresh();
+    expect(credentials.flaws.map(({ kind }) => kind)).toEqual(["list-missing"]);
+  });
+});
+
+test.each([
+  ["ONE.example.", true, own],
+  ["two.example", false, own],
+  ["a.zk.example", true, wildcard],
+  ["a.b.zk.example", false, wildcard],
+  ["one.example", false, wildcard],
+  ["0:0:0:0:0:0:0:1", true, wildcard],
+  ["127.0.0.1", true, numeric],
+  ["127.0.0.2", false, numeric],
+])("namesHost() of %s is %s", (host, expected, { cert }) => {
+  expect(namesHost(new X509Certificate(cert), host)).toBe(expected);
+});
