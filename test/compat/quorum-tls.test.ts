@@ -1,0 +1,69 @@
+/**
+ * A ZooKeeper server and an Ensemble server in the modes of TLS between servers. Two voters need
+ * each other, so every write shows that their connections work. The other mixed tests cover two
+ * plain servers.
+ */
+import { appendFileSync } from "node:fs";
+import { expect, onTestFinished, test } from "vitest";
+import { loadServerConfig } from "../../src/config/index.ts";
+import { systemClock } from "../../src/main/system-clock.ts";
+import { checkSurroundings } from "../../src/server/index.ts";
+import { TestAuthority } from "../support/certificates.ts";
+import { MountedSecret } from "../support/mounted-secret.ts";
+import { installApacheZooKeeper } from "./support/apache-zookeeper.ts";
+import { connectTo } from "./support/mixed-use.ts";
+import { describeWithPeers } from "./support/real-peers.ts";
+import { ServerGroup } from "./support/server-group.ts";
+
+const MODES = {
+  plain: "",
+  "accepts TLS": "portUnification=true\n",
+  "accepts plain": "portUnification=true\nsslQuorum=true\n",
+  "TLS only": "sslQuorum=true\n",
+  "TLS 1.2 only": "sslQuorum=true\nssl.quorum.protocol=TLSv1.2\nfips-mode=false\n",
+};
+
+await describeWithPeers("TLS between servers", [installApacheZooKeeper], () => {
+  const authority = new TestAuthority();
+  const own = authority.issue({ subject: { CN: "member" }, addresses: ["127.0.0.1"] });
+
+  // These are the pairs that meet during a change from plain to TLS.
+  test.each([
+    ["plain", "accepts TLS", "ensemble"],
+    ["accepts TLS", "plain", "apache"],
+    ["accepts TLS", "accepts plain", "apache"],
+    ["accepts plain", "accepts TLS", "ensemble"],
+    ["accepts plain", "TLS only", "ensemble"],
+    ["TLS only", "accepts plain", "apache"],
+    ["TLS 1.2 only", "TLS 1.2 only", "ensemble"],
+  ] as const)(
+    "ZooKeeper: %s, Ensemble: %s, leader: %s",
+    { timeout: 180_000 },
+    async (theirs, ours, leader) => {
+      const stores = new MountedSecret({ own, trusted: [authority] }).lines();
+      const group = await ServerGroup.layOut(2, { initLimit: 60, syncLimit: 60 });
+      onTestFinished(() => group.remove());
+      for (const [kind, mode] of [
+        ["apache", theirs],
+        ["ensemble", ours],
+      ] as const) {
+        const id = kind === leader ? 2 : 1;
+        appendFileSync(group.member(id).zooCfgPath, stores + MODES[mode]);
+        await group.launch(kind, id);
+      }
+      await group.untilServing();
+      expect(await group.leader()).toBe(2);
+      const config = loadServerConfig(group.member(leader === "ensemble" ? 2 : 1).zooCfgPath);
+      const warnings = theirs === "plain" ? [expect.stringContaining("not ready for TLS")] : [];
+      await expect
+        .poll(() => checkSurroundings(config, systemClock), { timeout: 60_000 })
+        .toEqual(warnings);
+      const [writer, reader] = await Promise.all([connectTo(group, 1), connectTo(group, 2)]);
+      await writer.create("/large", Buffer.alloc(300_000, 1));
+      await reader.sync("/");
+      expect((await reader.exists("/large"))?.dataLength).toBe(300_000);
+      await Promise.all([writer.close(), reader.close()]);
+      expect(await group.complaints(["ensemble"])).toEqual([]);
+    },
+  );
+});
