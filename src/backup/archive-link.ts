@@ -10,7 +10,7 @@ import type { Manifest } from "./manifest-format.ts";
 import { SegmentWriter } from "./segment-writer.ts";
 import type { ArchiveStore } from "./store.ts";
 import { TailLink } from "./tail-link.ts";
-import type { SnapshotReceiver, TailLinkHandlers } from "./tail-link.ts";
+import type { QuorumDialler, SnapshotReceiver, TailLinkHandlers } from "./tail-link.ts";
 import type { TailStart } from "./tail.ts";
 
 /** Transactions that may wait for the archive, in bytes. */
@@ -43,14 +43,14 @@ export class ArchiveLink implements TailLinkHandlers {
   #baseWriter: BaseWriter | undefined;
   #segments: SegmentWriter | undefined;
 
-  constructor(address: PeerAddress, sid: bigint, nowMs: () => number) {
+  constructor(address: PeerAddress, sid: bigint, nowMs: () => number, dial?: QuorumDialler) {
     this.#nowMs = nowMs;
     this.opened = this.#open.promise;
     this.ended = this.#end.promise;
     this.begun = this.#begin.promise;
     this.base = this.#complete.promise;
     for (const promise of [this.opened, this.begun, this.base]) promise.catch(() => undefined);
-    this.#link = new TailLink(address, sid, this);
+    this.#link = new TailLink(address, sid, this, dial);
   }
 
   /** Zxid of the last transaction in the archive. */

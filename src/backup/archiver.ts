@@ -11,6 +11,7 @@ import { beginNext, currentFolder, lastArchived, openArchive } from "./archive.t
 import { BackupError } from "./backup-error.ts";
 import type { Manifest } from "./manifest-format.ts";
 import type { ArchiveStore } from "./store.ts";
+import type { QuorumDialler } from "./tail-link.ts";
 
 /** Pause between two segments, in ms. */
 const SEGMENT_MS = 1000;
@@ -30,6 +31,8 @@ export interface ArchiverOptions {
   readonly clock: Clock;
   /** Returns where the members listen for learners. Only the leader does. */
   readonly findMembers: () => Promise<readonly PeerAddress[]>;
+  /** @default plain TCP */
+  readonly dial?: QuorumDialler | undefined;
 }
 
 /** An event that an archiver reports. */
@@ -188,7 +191,7 @@ async function connect(
   const { findMembers, sid, clock, name } = options;
   const reasons: string[] = [];
   for (const address of await findMembers()) {
-    const link = new ArchiveLink(address, sid, () => clock.wallMs());
+    const link = new ArchiveLink(address, sid, () => clock.wallMs(), options.dial);
     try {
       return { link, name: (await link.opened) ?? name };
     } catch (error) {
@@ -198,6 +201,7 @@ async function connect(
   }
   const hint =
     "No server lets an archiver follow it. Only the leader does, and an Ensemble server needs " +
-    "reconfigEnabled=true or ensemble.joiners=true for this";
+    "reconfigEnabled=true or ensemble.joiners=true for this. With sslQuorum, the archiver needs " +
+    "--quorum-tls and a certificate with a name in ensemble.ssl.quorum.guests";
   throw new BackupError("refused", [hint, ...reasons].join("\n"));
 }

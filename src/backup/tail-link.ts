@@ -23,6 +23,12 @@ export interface TailLinkHandlers extends Omit<TailHandlers, "send"> {
   closed(reason: Error): void;
 }
 
+/** Connects to a quorum port; calls `connected` when the socket may be used. */
+export type QuorumDialler = (host: string, port: number, connected: () => void) => Socket;
+
+const dialPlain: QuorumDialler = (host, port, connected) =>
+  createConnection({ host, port, noDelay: true }, connected);
+
 /** Time without a byte after which the leader counts as gone. Leaders send a PING every tick. */
 const SILENCE_MS_MAX = 60_000;
 
@@ -36,7 +42,12 @@ export class TailLink {
   #reason: Error | undefined;
 
   /** @param sid the archiver's id, which no member has. */
-  constructor({ host, quorumPort }: PeerAddress, sid: bigint, handlers: TailLinkHandlers) {
+  constructor(
+    { host, quorumPort }: PeerAddress,
+    sid: bigint,
+    handlers: TailLinkHandlers,
+    dial = dialPlain,
+  ) {
     this.#handlers = handlers;
     this.tail = new Tail({
       send: (packet) => {
@@ -53,12 +64,11 @@ export class TailLink {
       },
       snapshot: () => this.#takeSnapshot(),
     });
-    this.#socket = createConnection({ host, port: quorumPort, noDelay: true });
+    this.#socket = dial(host, quorumPort, () => {
+      this.tail.introduce(sid, DATA_BYTES_MAX);
+    });
     this.#socket.setTimeout(SILENCE_MS_MAX, () => {
       this.close(new Error(`it sent nothing for ${SILENCE_MS_MAX / 1000} s`));
-    });
-    this.#socket.on("connect", () => {
-      this.tail.introduce(sid, DATA_BYTES_MAX);
     });
     this.#socket.on("data", (chunk) => {
       this.#receive(stream, chunk);

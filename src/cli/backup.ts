@@ -46,7 +46,8 @@ function registerFollowing(backup: Command, deps: BackupDeps): void {
         "zookeeper",
       )
       .option("--id <id>", "server id to connect with; no member may have it", "900")
-      .option("--observer-port <port>", "the members' observerMasterPort: follow a follower");
+      .option("--observer-port <port>", "the members' observerMasterPort: follow a follower")
+      .option("--quorum-tls <file>", "file with ssl.quorum.* lines: follow with TLS");
   following("create", "write a base: all data of one moment")
     .option("--report <file>", "write what was archived into this file, as JSON")
     .option(...PROGRESS)

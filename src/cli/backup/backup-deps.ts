@@ -17,6 +17,7 @@ export interface FollowFlags extends StoreKeys {
   readonly name: string;
   readonly id: string;
   readonly observerPort?: string;
+  readonly quorumTls?: string;
 }
 
 export interface CreateFlags extends FollowFlags {

@@ -21,6 +21,7 @@ import type {
 import { formatHex } from "../../wire/index.ts";
 import type { BackupDeps, CreateFlags, FollowFlags } from "./backup-deps.ts";
 import { describeArchiverEvent } from "./describe-archiver-event.ts";
+import { createTlsDialler } from "./quorum-tls.ts";
 import { readPort } from "./read-port.ts";
 import { readCount, readRetention } from "./read-retention.ts";
 import type { RetentionFlags } from "./read-retention.ts";
@@ -47,7 +48,7 @@ export async function runCreate(
   flags: CreateFlags,
   deps: BackupDeps,
 ): Promise<void> {
-  const options = await readOptions(archive, flags, deps.clock);
+  const options = await readOptions(archive, flags, deps);
   await withProgress(options.store, flags, deps, async (store, print) => {
     const { ensemble, manifest } = await createBase({ ...options, store });
     if (flags.report !== undefined) {
@@ -67,7 +68,7 @@ export async function runArchive(
   flags: ArchiveFlags,
   { clock, print, onStopSignal }: BackupDeps,
 ): Promise<void> {
-  const options = await readOptions(archive, flags, clock);
+  const options = await readOptions(archive, flags, { clock, print });
   const { store, sid } = options;
   const status = new ArchiverStatus(store, clock);
   let last = "";
@@ -110,8 +111,8 @@ export async function runArchive(
 
 async function readOptions(
   archive: string,
-  { server, name, id, observerPort, ...keys }: FollowFlags,
-  clock: ArchiverOptions["clock"],
+  { server, name, id, observerPort, quorumTls, ...keys }: FollowFlags,
+  { clock, print }: Pick<BackupDeps, "clock" | "print">,
 ): Promise<ArchiverOptions> {
   if (!/^\w[\w.-]{0,99}$/u.test(name)) {
     throw new BackupError(
@@ -128,6 +129,7 @@ async function readOptions(
     name,
     sid: BigInt(id),
     clock,
+    dial: quorumTls === undefined ? undefined : await createTlsDialler(quorumTls, clock, print),
     findMembers: async () => {
       const members = await findMembers(server);
       // Followers accept learners at this port, and the leader does not.

@@ -1,0 +1,35 @@
+/** An archiver that follows an ensemble with TLS between its servers. */
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { Command } from "commander";
+import { expect, test } from "vitest";
+import { FolderStore, listEnsembles } from "../../src/backup/index.ts";
+import { registerBackup } from "../../src/cli/backup.ts";
+import { systemClock } from "../../src/main/system-clock.ts";
+import { MountedSecret } from "../support/mounted-secret.ts";
+import { TlsMember, authority, whenServing } from "./support/tls-member.ts";
+
+test("an archiver needs TLS and the name of a guest", { timeout: 120_000 }, async () => {
+  const own = authority.issue({ subject: { CN: "archiver" } });
+  const members = await TlsMember.layOut(2);
+  for (const member of members) await member.startWithTls("ensemble.joiners=true");
+  const { address } = await whenServing(members);
+  const secret = new MountedSecret({ own, trusted: [authority] });
+  const [file, archive] = [join(secret.folder, "tls.cfg"), join(secret.folder, "archive")];
+  const create = (...flags: string[]): Promise<unknown> => {
+    const ignore = (): void => undefined;
+    const program = new Command();
+    const stderr = { isTTY: false, write: ignore };
+    registerBackup(program, { clock: systemClock, print: ignore, stderr, onStopSignal: ignore });
+    return program.parseAsync(["backup", "create", archive, "-s", address, ...flags], {
+      from: "user",
+    });
+  };
+  await expect(create()).rejects.toThrow("the archiver needs --quorum-tls");
+  await expect(create("--quorum-tls", file)).rejects.toThrow("a file with ssl.quorum.* lines");
+  writeFileSync(file, secret.lines());
+  await expect(create("--quorum-tls", file)).rejects.toThrow("No server lets an archiver follow");
+  for (const member of members) member.set("ensemble.ssl.quorum.guests=archiver");
+  await create("--quorum-tls", file);
+  expect(await listEnsembles(new FolderStore(archive))).toHaveLength(1);
+});
