@@ -109,6 +109,31 @@ function alertsOf(ensemble: Ensemble): Alert[] {
       expression: `ensemble_resyncing_after_damage${members} == 1`,
       summary: `A member of ${who} has no vote, because its history was damaged`,
     },
+    ...tlsAlerts(members, who),
+  ];
+}
+
+function tlsAlerts(members: string, who: string): Alert[] {
+  const warning = { severity: "warning", minutes: 10 } as const;
+  return [
+    {
+      ...warning,
+      name: "EnsembleCertificateExpires",
+      expression: `ensemble_tls_cert_left_seconds${members} < 7 * 86400`,
+      summary: `A certificate of a member of ${who} expires within a week`,
+    },
+    {
+      ...warning,
+      name: "EnsembleCrlExpires",
+      expression: `ensemble_tls_crl_left_seconds${members} < 6 * 3600`,
+      summary: `A revocation list of a member of ${who} expires within six hours`,
+    },
+    {
+      ...warning,
+      name: "EnsembleTlsFilesRefused",
+      expression: `ensemble_tls_files_refused${members} == 1`,
+      summary: `A member of ${who} cannot use its changed certificates`,
+    },
   ];
 }
 
