@@ -1,7 +1,7 @@
 /** The header of an encrypted object, which needs no key to be read. */
 import { formatHex } from "../wire/index.ts";
-import type { ByteSource } from "./byte-source.ts";
-import { SealError } from "./seal-error.ts";
+import type { ByteSource } from "../files/index.ts";
+import { SealError } from "../files/index.ts";
 import type { LogEnd } from "./store.ts";
 import type { WrappedKey } from "./wrap-key.ts";
 

@@ -7,11 +7,9 @@
  * All other objects hold only names, times and zxids, and stay plain.
  */
 import { createHash, hkdfSync, randomBytes } from "node:crypto";
+import { ByteSource, SealError, openFrames, sealFrames } from "../files/index.ts";
 import { BackupError } from "./backup-error.ts";
-import { ByteSource } from "./byte-source.ts";
 import { damagedObject } from "./log-content.ts";
-import { openFrames, sealFrames } from "./seal-frames.ts";
-import { SealError } from "./seal-error.ts";
 import { formatSealHeader, readSealHeader } from "./seal-header.ts";
 import type { SealHeader } from "./seal-header.ts";
 import type { Identity, Recipient } from "./seal-keys.ts";

@@ -11,7 +11,7 @@ import {
   hkdfSync,
 } from "node:crypto";
 import type { KeyObject } from "node:crypto";
-import { SealError } from "./seal-error.ts";
+import { SealError } from "../files/index.ts";
 import type { Identity, Recipient } from "./seal-keys.ts";
 
 /** A key that only the readers can read. */

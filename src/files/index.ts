@@ -1,7 +1,12 @@
 /** Public API of `files/`: file handling that several parts of the product share. */
+export { ByteSource } from "./byte-source.ts";
 export { FileError } from "./file-error.ts";
 export { FolderInUseError, lockFolder } from "./lock-folder.ts";
 export type { FolderLock } from "./lock-folder.ts";
+export { NONCE_BYTES, openBytes, sealBytes } from "./seal-bytes.ts";
+export type { OpenedBytes } from "./seal-bytes.ts";
+export { SealError } from "./seal-error.ts";
+export { openFrames, sealFrames } from "./seal-frames.ts";
 export {
   createFolder,
   isDiskFull,
