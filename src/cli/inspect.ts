@@ -13,6 +13,21 @@ export interface InspectDeps {
   readonly print: (line: string) => void;
 }
 
+interface KeyFlags {
+  readonly keyFile?: string;
+}
+
+interface CompareFlags extends KeyFlags {
+  readonly nodes: string;
+  readonly bytes: string;
+}
+
+interface VerifyFlags extends KeyFlags {
+  readonly trustEmpty?: boolean;
+}
+
+const KEY_FILE = ["--key-file <file>", "the keys of encrypted files"] as const;
+
 /** Adds the command to `program`. Its actions reject with `InspectError` or `StorageError`. */
 export function registerInspect(program: Command, { print }: InspectDeps): void {
   const inspect = program
@@ -26,6 +41,7 @@ export function registerInspect(program: Command, { print }: InspectDeps): void 
     .option("--data", "print data in base64 instead of its length")
     .option("-r, --recover", "describe a repair; with --yes, write <file>.repaired")
     .option("-y, --yes", "keep records whose checksum is wrong")
+    .option(...KEY_FILE)
     .action(async (file: string, flags: LogFlags) => {
       const { inspectLog } = await import("./inspect/log.ts");
       await inspectLog(file, flags, print);
@@ -37,6 +53,7 @@ export function registerInspect(program: Command, { print }: InspectDeps): void 
     .option("--json", "print one JSON object per line")
     .option("--data", "print data in base64 instead of its length")
     .option("--summary", "print totals only")
+    .option(...KEY_FILE)
     .action(async (file: string, flags: SnapshotFlags) => {
       const { inspectSnapshot } = await import("./inspect/snapshot.ts");
       await inspectSnapshot(file, flags, print);
@@ -48,10 +65,11 @@ export function registerInspect(program: Command, { print }: InspectDeps): void 
     .argument("<right>", "another snapshot")
     .option("-n, --nodes <count>", "show subtrees that differ by at least this many nodes", "1")
     .option("-b, --bytes <count>", "or by at least this many bytes", "1")
-    .action(async (left: string, right: string, flags: { nodes: string; bytes: string }) => {
+    .option(...KEY_FILE)
+    .action(async (left: string, right: string, flags: CompareFlags) => {
       const { compare } = await import("./inspect/compare.ts");
       const nodes = count(flags.nodes, "--nodes");
-      await compare(left, right, { nodes, bytes: count(flags.bytes, "--bytes") }, print);
+      await compare(left, right, { ...flags, nodes, bytes: count(flags.bytes, "--bytes") }, print);
     });
   inspect
     .command("summary")
@@ -59,9 +77,24 @@ export function registerInspect(program: Command, { print }: InspectDeps): void 
     .argument("<file>", "a snapshot")
     .argument("[path]", "path to start from", "/")
     .argument("[depth]", "levels to show; 0 for all", "1")
-    .action(async (file: string, root: string, depth: string) => {
+    .option(...KEY_FILE)
+    .action(async (file: string, root: string, depth: string, flags: KeyFlags) => {
       const { summarise } = await import("./inspect/summary.ts");
-      await summarise(file, { root, depth: count(depth, "depth") }, print);
+      await summarise(file, { ...flags, root, depth: count(depth, "depth") }, print);
+    });
+  addFolderCommands(inspect, print);
+}
+
+function addFolderCommands(inspect: Command, print: InspectDeps["print"]): void {
+  inspect
+    .command("keys")
+    .description("list the key that each log and snapshot needs")
+    .argument("<dataDir>", "dataDir, as in zoo.cfg")
+    .argument("[dataLogDir]", "dataLogDir, if it is another folder")
+    .option(...KEY_FILE)
+    .action(async (dataDir: string, other: string | undefined, flags: KeyFlags) => {
+      const { inspectKeys } = await import("./inspect/keys.ts");
+      await inspectKeys([dataDir, other ?? dataDir], flags.keyFile, print);
     });
   inspect
     .command("verify")
@@ -69,10 +102,11 @@ export function registerInspect(program: Command, { print }: InspectDeps): void 
     .argument("<dataDir>", "dataDir, as in zoo.cfg")
     .argument("[dataLogDir]", "dataLogDir, if it is another folder")
     .option("--trust-empty", "accept logs without a snapshot, like snapshot.trust.empty")
-    .action(async (dataDir: string, other: string | undefined, flags: { trustEmpty?: boolean }) => {
+    .option(...KEY_FILE)
+    .action(async (dataDir: string, other: string | undefined, flags: VerifyFlags) => {
       const { verify } = await import("./inspect/verify.ts");
       const trustEmpty = flags.trustEmpty === true;
-      await verify({ dataDir, dataLogDir: other ?? dataDir, trustEmpty }, print);
+      await verify({ ...flags, dataDir, dataLogDir: other ?? dataDir, trustEmpty }, print);
     });
 }
 

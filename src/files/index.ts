@@ -12,5 +12,6 @@ export {
   isDiskFull,
   readTextIfExists,
   readUserText,
+  syncUserFile,
   writeAtomically,
 } from "./text-files.ts";

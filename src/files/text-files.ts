@@ -8,7 +8,9 @@ import {
   mkdirSync,
   openSync,
   readFileSync,
+  realpathSync,
   renameSync,
+  statSync,
   statfsSync,
   writeFileSync,
 } from "node:fs";
@@ -41,6 +43,22 @@ export function readUserText(file: string): string {
   return decodeText(bytes, file);
 }
 
+/**
+ * Makes a file that a user wrote durable, with its name, as far as its file system and its
+ * permissions allow that.
+ *
+ * @throws FileError
+ */
+export function syncUserFile(file: string): void {
+  try {
+    if (!statSync(file).isFile()) return;
+    for (const each of [file, dirname(realpathSync(file)), dirname(file)]) syncPath(each);
+  } catch (error) {
+    if (["EACCES", "EPERM", "EROFS"].includes(errnoOf(error) ?? "")) return;
+    throw FileError.from(error, "sync", file);
+  }
+}
+
 /** The permissions and the owner of a file. */
 export interface FileAccess {
   readonly mode: number;
@@ -70,7 +88,7 @@ export function writeAtomically(
       closeSync(descriptor);
     }
     renameSync(aside, file);
-    syncFolder(dirname(file));
+    syncPath(dirname(file));
   } catch (error) {
     throw FileError.from(error, "write", file);
   }
@@ -114,8 +132,8 @@ export function isDiskFull(folder: string): boolean {
 /** Logging stops before the last block is in use. */
 const ROOM_MIN_BYTES = 64 * 1024;
 
-function syncFolder(folder: string): void {
-  const descriptor = openSync(folder, "r");
+function syncPath(path: string): void {
+  const descriptor = openSync(path, "r");
   try {
     fsyncSync(descriptor);
   } catch (error) {

@@ -4,13 +4,16 @@ import { access } from "node:fs/promises";
 import path from "node:path";
 import { refuseDataBelow } from "./data-elsewhere.ts";
 import { refuseMissing } from "./data-folders.ts";
+import { noKeys } from "./encryption/disk-keys.ts";
+import { findNeededKeys, refuseMissingKeys } from "./encryption/needed-keys.ts";
 import { VERSION_FOLDER } from "./file-names.ts";
+import { Folder } from "./folder.ts";
 import { nodeFiles } from "./node-files.ts";
 import { StorageError } from "./storage-error.ts";
 import type { StorageOptions } from "./storage-options.ts";
 import { refuseStrayFilesBeside } from "./stray-files.ts";
 
-type Folders = Pick<StorageOptions, "dataDir" | "dataLogDir" | "createFolders">;
+type Folders = Pick<StorageOptions, "dataDir" | "dataLogDir" | "createFolders" | "keys">;
 
 /** @throws StorageError as `Storage.open` does for folders that it cannot use. */
 export async function checkDataFolders(options: Folders): Promise<void> {
@@ -30,5 +33,12 @@ export async function checkDataFolders(options: Folders): Promise<void> {
     } catch (error) {
       throw StorageError.from(error, "write to", nearest);
     }
+    if (nearest === versioned) await checkKeys(versioned, options);
   }
+}
+
+async function checkKeys(versioned: string, { keys = noKeys }: Folders): Promise<void> {
+  const finding = findNeededKeys([new Folder(nodeFiles, versioned)]);
+  // A server without a key file does not open old files, so an unreadable one does not stop it.
+  refuseMissingKeys(await (keys.keyFile === null ? finding.catch(() => []) : finding), keys);
 }

@@ -6,6 +6,8 @@
 import path from "node:path";
 import type { Logger } from "../observe/index.ts";
 import { refuseDataBelow } from "./data-elsewhere.ts";
+import { noKeys } from "./encryption/disk-keys.ts";
+import { KeyRing } from "./encryption/key-ring.ts";
 import { isLeftover, parseLogNames, parseSnapshotNames, VERSION_FOLDER } from "./file-names.ts";
 import type { FileOps, HeldLock } from "./file-ops.ts";
 import { Folder } from "./folder.ts";
@@ -21,6 +23,8 @@ export interface DataFolders {
   readonly snapshots: Folder;
   /** The transaction log; the same object as `snapshots` if `dataLogDir` is `dataDir`. */
   readonly logs: Folder;
+  /** The keys of both folders; null without a key file. */
+  readonly keyRing: KeyRing | null;
   /** Releases the locks. */
   unlock(): Promise<void>;
 }
@@ -46,12 +50,16 @@ export async function openDataFolders(options: StorageOptions): Promise<DataFold
       else await refuseMissing(files, versioned);
       locks.push(await files.lock(folder));
     }
-    const snapshots = new Folder(files, path.join(dataDir, VERSION_FOLDER));
-    const logs =
-      dataDir === dataLogDir ? snapshots : new Folder(files, path.join(dataLogDir, VERSION_FOLDER));
+    const { keys = noKeys } = options;
+    const keyRing = keys.keyFile === null ? null : new KeyRing(keys, options.logger);
+    const folderIn = (parent: string): Folder =>
+      new Folder(files, path.join(parent, VERSION_FOLDER), keyRing ?? keys);
+    const snapshots = folderIn(dataDir);
+    const logs = dataDir === dataLogDir ? snapshots : folderIn(dataLogDir);
+    await keyRing?.attach([snapshots, logs]);
     await checkFolders(snapshots, logs);
     await warnOfUnsynced(new Set([logs, snapshots]), options.logger);
-    return { snapshots, logs, unlock };
+    return { snapshots, logs, keyRing, unlock };
   } catch (error) {
     await unlock();
     throw error;

@@ -4,6 +4,8 @@
 const kinds: readonly (readonly [string, string])[] = [
   ["ZKLG", "a transaction log"],
   ["ZKSN", "a snapshot"],
+  ["ENLG", "an encrypted transaction log"],
+  ["ENSN", "an encrypted snapshot"],
   ["\x1f\x8b", "what gzip has compressed"],
   ["BZh", "what bzip2 has compressed"],
   ["\xfd7zXZ", "what xz has compressed"],

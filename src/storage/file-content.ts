@@ -1,5 +1,6 @@
 /** Detects from a file's first bytes whether it is a log or a snapshot, whatever its name says. */
 import { constants, gunzipSync } from "node:zlib";
+import { encryptedKind } from "./encryption/encrypted-header.ts";
 import type { OpenedFile } from "./file-ops.ts";
 import { readFile } from "./folder.ts";
 import { nodeFiles } from "./node-files.ts";
@@ -16,7 +17,7 @@ const HEAD_BYTES = 4096;
 
 /**
  * Returns the kind and compression of a file, or null when it is neither a log nor a snapshot. Also
- * returns null for Snappy files, which only `readCompression` detects.
+ * returns null for Snappy files, which only `compressionOf` detects.
  */
 export async function readContent(opened: OpenedFile): Promise<FileContent | null> {
   const head = await readHead(opened);
@@ -31,23 +32,20 @@ export function readFileContent(file: string): Promise<FileContent | null> {
   return readFile(nodeFiles, file, readContent);
 }
 
-/** Returns the compression of a file; null for an uncompressed one. */
-export async function readCompression(opened: OpenedFile): Promise<SnapshotCompression | null> {
-  return compressionOf(await readHead(opened));
-}
-
-async function readHead(opened: OpenedFile): Promise<Buffer> {
+/** Returns the first bytes of a file. */
+export async function readHead(opened: OpenedFile): Promise<Buffer> {
   const head = Buffer.alloc(HEAD_BYTES);
   return head.subarray(0, await opened.read(head, 0));
 }
 
-function kindOf(head: Buffer): FileContent["kind"] | null {
+export function kindOf(head: Buffer): FileContent["kind"] | null {
   const magic = head.toString("latin1", 0, 4);
   if (magic === "ZKLG") return "log";
-  return magic === "ZKSN" ? "snapshot" : null;
+  return magic === "ZKSN" ? "snapshot" : encryptedKind(head);
 }
 
-function compressionOf(head: Buffer): SnapshotCompression | null {
+/** Returns the compression of a file; null for an uncompressed or encrypted one. */
+export function compressionOf(head: Buffer): SnapshotCompression | null {
   if (head[0] === 0x1f && head[1] === 0x8b) return "gz";
   return head.toString("latin1", 0, 7) === "\u0082SNAPPY" ? "snappy" : null;
 }

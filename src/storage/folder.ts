@@ -6,6 +6,8 @@
  */
 import path from "node:path";
 import { WireError } from "../wire/index.ts";
+import { noKeys } from "./encryption/disk-keys.ts";
+import type { DiskKeys } from "./encryption/disk-keys.ts";
 import type { FileOps, OpenMode, OpenedFile } from "./file-ops.ts";
 import { cannotSyncFolder, errnoOf } from "../base/index.ts";
 import { StorageError, isOutOfSpace } from "./storage-error.ts";
@@ -15,10 +17,13 @@ export class Folder {
   readonly files: FileOps;
   /** Absolute. */
   readonly path: string;
+  /** The keys of the logs and snapshots in it. */
+  readonly keys: DiskKeys;
 
-  constructor(files: FileOps, folder: string) {
+  constructor(files: FileOps, folder: string, keys = noKeys) {
     this.files = files;
     this.path = folder;
+    this.keys = keys;
   }
 
   /** Returns the absolute path of a file in this folder. */
@@ -28,7 +33,7 @@ export class Folder {
 
   /** Returns a folder inside this one. */
   within(name: string): Folder {
-    return new Folder(this.files, this.fileOf(name));
+    return new Folder(this.files, this.fileOf(name), this.keys);
   }
 
   async names(): Promise<string[]> {

@@ -1,9 +1,14 @@
 /** Public API of `storage/`: one server's durable state, in ZooKeeper's formats. */
 export { checkDataFolders } from "./check-data-folders.ts";
+export { decryptFile } from "./encryption/decrypt-file.ts";
+export { isMissingKey, noKeys } from "./encryption/disk-keys.ts";
+export type { DiskKeys } from "./encryption/disk-keys.ts";
+export { readKeyFile, readServerKeys } from "./encryption/key-file.ts";
+export { listNeededKeys } from "./encryption/needed-keys.ts";
 export { readFileContent } from "./file-content.ts";
 export { Folder } from "./folder.ts";
 export type { LogHistory } from "./log-history.ts";
-export { VERSION_FOLDER } from "./file-names.ts";
+export { VERSION_FOLDER, isHistoryFile } from "./file-names.ts";
 export { inspectLogFile, repairLogFile } from "./log-inspection.ts";
 export type { LogInspection } from "./log-inspection.ts";
 export { isNextZxid } from "./log-folder.ts";
@@ -21,7 +26,7 @@ export { isDamage } from "./quarantine.ts";
 export type { RecoveryTarget } from "./recovery.ts";
 export { SnapshotFileDecoder, SnapshotFileEncoder } from "./snapshot-format.ts";
 export type { SnapshotDigest, SnapshotTrailer } from "./snapshot-format.ts";
-export { readSnapshotFile } from "./snapshot-store.ts";
+export { readSnapshotFile } from "./snapshot-reader.ts";
 export { setFoldersAside } from "./set-aside.ts";
 export { Storage } from "./storage.ts";
 export type { RecoveredState, StorageOptions } from "./storage-options.ts";

@@ -56,6 +56,18 @@ export function isTornTail(bytes: Buffer, fileOffset: number, moreFollows: boole
   return true;
 }
 
+/**
+ * Whether `bytes` are a last record of which only the length is wrong, by any number of bits. This
+ * rule applies to encrypted logs in addition to the others.
+ */
+export function isOnlyLengthWrong(bytes: Buffer): boolean {
+  const end = bytes.findLastIndex((byte) => byte !== 0) + 1;
+  if (end < RECORD_OVERHEAD_BYTES) return false;
+  const copy = Buffer.from(bytes.subarray(0, end));
+  copy.writeInt32BE(end - RECORD_OVERHEAD_BYTES, LENGTH_AT);
+  return decodeRecord(copy, 0, end).kind === "record";
+}
+
 /** Whether `bytes` begin with a checksum or a length that is larger than in any record. */
 function hasImpossibleHead(bytes: Buffer): boolean {
   if (bytes.length < RECORD_HEAD_BYTES) return false;

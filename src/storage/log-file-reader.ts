@@ -4,9 +4,17 @@
  * decides what to do about a torn tail. Any other damage is an error here.
  */
 import { WireError, payloadZxid } from "../wire/index.ts";
+import { noKeys } from "./encryption/disk-keys.ts";
+import type { DiskKeys } from "./encryption/disk-keys.ts";
+import {
+  ENCRYPTED_HEADER_BYTES,
+  ENCRYPTED_MAGIC,
+  encryptedKind,
+} from "./encryption/encrypted-header.ts";
+import { layoutOf, plainLayout } from "./encryption/log-cipher.ts";
 import type { FileOps, OpenedFile } from "./file-ops.ts";
 import { readFile } from "./folder.ts";
-import { isTornTail, UNSYNCED_BYTES_MAX } from "./log-damage-format.ts";
+import { isOnlyLengthWrong, isTornTail, UNSYNCED_BYTES_MAX } from "./log-damage-format.ts";
 import { checkLogHeader, decodeRecord, encodeLogHeader, LOG_HEADER_BYTES } from "./log-format.ts";
 import { StorageError } from "./storage-error.ts";
 
@@ -34,10 +42,15 @@ const zeros = Buffer.alloc(WINDOW_BYTES);
 
 /**
  * Reads `file` and passes its records to `visit`.
- * @throws StorageError `corrupt-log` with the offset of the damage, or `io`.
+ * @throws StorageError `corrupt-log` with the offset of the damage, `missing-key` or `io`.
  */
-export function scanLogFile(files: FileOps, file: string, visit: RecordVisitor): Promise<LogScan> {
-  return readLogFile(files, file, async (view, isHeaderWhole) =>
+export function scanLogFile(
+  files: FileOps,
+  file: string,
+  visit: RecordVisitor,
+  keys = noKeys,
+): Promise<LogScan> {
+  return readLogFile(files, file, keys, async (view, isHeaderWhole) =>
     isHeaderWhole ? scanRecords(file, view, visit) : headless(view.fileBytes),
   );
 }
@@ -50,12 +63,13 @@ export function scanLogFile(files: FileOps, file: string, visit: RecordVisitor):
 export async function readLogFile<T>(
   files: FileOps,
   file: string,
+  keys: DiskKeys,
   use: (view: FileWindow, isHeaderWhole: boolean) => Promise<T>,
 ): Promise<T> {
   try {
     return await readFile(files, file, async (opened) => {
       const view = new FileWindow(opened, await opened.size());
-      return use(view, await view.isHeaderWhole(file));
+      return use(view, await view.isHeaderWhole(file, keys));
     });
   } catch (error) {
     if (!(error instanceof WireError)) throw error;
@@ -70,7 +84,7 @@ function headless(size: number): LogScan {
 }
 
 async function scanRecords(file: string, view: FileWindow, visit: RecordVisitor): Promise<LogScan> {
-  let offset = LOG_HEADER_BYTES;
+  let offset = view.layout.headerBytes;
   let recordCount = 0;
   let lastZxid: bigint | null = null;
   const scan = (torn: string | null): LogScan => ({
@@ -82,9 +96,10 @@ async function scanRecords(file: string, view: FileWindow, visit: RecordVisitor)
   for (;;) {
     const verdict = decodeRecord(view.bytes, offset - view.start, view.bytes.length);
     if (verdict.kind === "record") {
-      const zxid = payloadZxid(verdict.payload);
+      const payload = view.payloadOf(file, verdict.payload, offset);
+      const zxid = payloadZxid(payload);
       const end = view.start + verdict.end;
-      if (!visit(zxid, verdict.payload, end)) return scan(null);
+      if (!visit(zxid, payload, end)) return scan(null);
       recordCount += 1;
       lastZxid = zxid;
       offset = end;
@@ -124,6 +139,8 @@ export class FileWindow {
   bytes: Buffer = Buffer.alloc(0);
   /** The file's length. */
   fileBytes: number;
+  /** Plain until the header of an encrypted file was read. */
+  layout = plainLayout;
   readonly #opened: OpenedFile;
 
   constructor(opened: OpenedFile, fileBytes: number) {
@@ -151,15 +168,30 @@ export class FileWindow {
   }
 
   /**
+   * Returns the transaction in the whole record at `offset`. Its checksum proves that the record is
+   * not torn, so a wrong tag is always damage.
+   * @throws StorageError `corrupt-log`
+   */
+  payloadOf(file: string, stored: Buffer, offset: number): Buffer {
+    if (this.layout.open === null) return stored;
+    const { content, isProven } = this.layout.open(stored, offset);
+    if (isProven) return content;
+    throw damagedLog(file, offset, "changed or moved after its encryption");
+  }
+
+  /**
    * Loads the beginning of the file. Returns false when its header is cut off or was never written.
    * @throws WireError when the file has the header of another format.
    */
-  async isHeaderWhole(file: string): Promise<boolean> {
+  async isHeaderWhole(file: string, keys: DiskKeys): Promise<boolean> {
     await this.moveTo(0, WINDOW_BYTES);
     const head = this.bytes.subarray(0, LOG_HEADER_BYTES);
     const proper = encodeLogHeader();
     if (head.equals(proper)) return true;
+    this.layout = layoutOf(file, this.bytes, keys);
+    if (this.layout.open !== null) return true;
     const written = head.findLastIndex((byte) => byte !== 0) + 1;
+    if (await this.#isEncryptedHeaderTorn(head.subarray(0, written))) return false;
     const isBegun = head.subarray(0, written).equals(proper.subarray(0, written));
     if (isBegun && (await this.isZeroFrom(written))) return false;
     if (written > 0) {
@@ -172,6 +204,20 @@ export class FileWindow {
       file,
       offset: 0,
     });
+  }
+
+  /**
+   * Whether the file has a part of an encrypted log's header, and no record.
+   * @throws WireError when records follow, because the header was synced before them.
+   */
+  async #isEncryptedHeaderTorn(written: Buffer): Promise<boolean> {
+    if (encryptedKind(written) === "log") {
+      if (await this.isZeroFrom(ENCRYPTED_HEADER_BYTES)) return true;
+      throw new WireError("bad-value", "Cannot read log header: checksum does not match");
+    }
+    const isBegun =
+      written.length > 0 && ENCRYPTED_MAGIC.log.startsWith(written.toString("latin1"));
+    return isBegun && this.isZeroFrom(written.length);
   }
 
   /** Whether the file has only zeros from `offset` to its end. */
@@ -188,6 +234,7 @@ export class FileWindow {
   async isTornAt(offset: number): Promise<boolean> {
     const moreFollows = !(await this.isZeroFrom(offset + UNSYNCED_BYTES_MAX));
     await this.moveTo(offset, UNSYNCED_BYTES_MAX);
+    if (this.layout.open !== null && isOnlyLengthWrong(this.bytes)) return false;
     return isTornTail(this.bytes, offset, moreFollows);
   }
 }

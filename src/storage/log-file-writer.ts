@@ -6,8 +6,9 @@
  */
 import type { OpenedFile } from "./file-ops.ts";
 import { logFileName } from "./file-names.ts";
+import { writeFully } from "./folder.ts";
 import type { Folder } from "./folder.ts";
-import { encodeLogHeader, LOG_HEADER_BYTES, paddedSize } from "./log-format.ts";
+import { paddedSize } from "./log-format.ts";
 import { StorageError, isOutOfSpace } from "./storage-error.ts";
 
 /** Settings of a log file. */
@@ -26,7 +27,7 @@ export class LogFileWriter {
   readonly #options: LogFileOptions;
   readonly #opened: OpenedFile;
   /** Offset at which the next record is written. */
-  #position = LOG_HEADER_BYTES;
+  #position = 0;
   /** Size including padding. */
   #fileBytes = 0;
 
@@ -41,7 +42,11 @@ export class LogFileWriter {
    * unless `forceSync` is off.
    * @throws StorageError; no unfinished file remains.
    */
-  static async create(zxid: bigint, options: LogFileOptions): Promise<LogFileWriter> {
+  static async create(
+    zxid: bigint,
+    header: Buffer,
+    options: LogFileOptions,
+  ): Promise<LogFileWriter> {
     const { folder, forceSync } = options;
     const name = logFileName(zxid);
     const file = folder.fileOf(name);
@@ -54,7 +59,7 @@ export class LogFileWriter {
     }
     const writer = new LogFileWriter(file, opened, options);
     try {
-      await writer.#begin();
+      await writer.#begin(header);
       return writer;
     } catch (error) {
       // The file has no records yet. It is removed so that the next attempt can create it again.
@@ -110,10 +115,10 @@ export class LogFileWriter {
     await this.#opened.close();
   }
 
-  async #begin(): Promise<void> {
+  async #begin(header: Buffer): Promise<void> {
     const { preAllocBytes, forceSync, folder } = this.#options;
-    await this.#opened.write(encodeLogHeader(), 0);
-    this.#fileBytes = paddedSize(LOG_HEADER_BYTES, LOG_HEADER_BYTES, preAllocBytes);
+    this.#position = await writeFully(this.#opened, header, 0);
+    this.#fileBytes = paddedSize(header.length, header.length, preAllocBytes);
     await this.#opened.truncate(this.#fileBytes);
     if (!forceSync) return;
     try {

@@ -33,7 +33,12 @@ export async function truncateLogs(folder: Folder, zxid: bigint, logger: Logger)
   const last = files.findLast((file) => file.zxid <= zxid);
   if (last !== undefined) {
     const file = folder.fileOf(last.name);
-    const scan = await scanLogFile(folder.files, file, (recordZxid) => recordZxid <= zxid);
+    const scan = await scanLogFile(
+      folder.files,
+      file,
+      (recordZxid) => recordZxid <= zxid,
+      folder.keys,
+    );
     // A file without records must go, because the next log file may need its name.
     if (scan.recordCount === 0) await folder.removeInOrder([last.name]);
     else await folder.cut(last.name, scan.endOffset);

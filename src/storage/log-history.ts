@@ -5,6 +5,7 @@
  * history. Memory use is bounded: one window of a file at a time, at the reader's pace.
  */
 import { formatHex, payloadZxid } from "../wire/index.ts";
+import { layoutOf } from "./encryption/log-cipher.ts";
 import type { FileOps, OpenedFile } from "./file-ops.ts";
 import type { Folder } from "./folder.ts";
 import { FileWindow, damagedLog, reasonOf, WINDOW_BYTES } from "./log-file-reader.ts";
@@ -143,6 +144,7 @@ export class LogHistory {
     const log = this.#log;
     if (log === undefined) return null;
     const { window } = log;
+    const file = this.#source.folder.fileOf(log.name);
     const found: LoggedTxn[] = [];
     for (;;) {
       const verdict = decodeRecord(window.bytes, this.#offset - window.start, window.bytes.length);
@@ -151,8 +153,8 @@ export class LogHistory {
         const wanted = verdict.kind === "incomplete" ? verdict.bytes : 0;
         return (await this.#moveOn(log, wanted)) ? [] : null;
       }
+      const payload = window.payloadOf(file, verdict.payload, this.#offset);
       this.#offset = window.start + verdict.end;
-      const { payload } = verdict;
       this.#take({ zxid: payloadZxid(payload), payload }, zxid, found);
     }
   }
@@ -186,8 +188,10 @@ export class LogHistory {
     const file = this.#source.folder.fileOf(log.name);
     const end = this.#source.endOf(file);
     window.fileBytes = await opened.size();
-    await window.moveTo(this.#offset, bytes);
-    const verdict = decodeRecord(window.bytes, 0, window.bytes.length);
+    // A new file may have had no header yet when it was opened.
+    if (this.#offset === LOG_HEADER_BYTES) await this.#readHeader(file, window, bytes);
+    else await window.moveTo(this.#offset, bytes);
+    const verdict = decodeRecord(window.bytes, this.#offset - window.start, window.bytes.length);
     if (verdict.kind === "record") return true;
     if (verdict.kind === "incomplete" && this.#offset + verdict.bytes <= window.fileBytes)
       return true;
@@ -213,6 +217,13 @@ export class LogHistory {
     return files[files.findIndex((file) => file.name === name) + 1]?.name;
   }
 
+  /** Loads the first `bytes` of a file, and moves to its first record. */
+  async #readHeader(file: string, window: FileWindow, bytes: number): Promise<void> {
+    await window.moveTo(0, bytes);
+    window.layout = layoutOf(file, window.bytes, this.#source.folder.keys);
+    this.#offset = window.layout.headerBytes;
+  }
+
   async #enter(name: string): Promise<void> {
     const { folder } = this.#source;
     const file = folder.fileOf(name);
@@ -220,8 +231,7 @@ export class LogHistory {
       const opened = await folder.files.open(file, "read");
       const window = new FileWindow(opened, await opened.size());
       this.#log = { name, opened, window };
-      await window.moveTo(0, WINDOW_BYTES);
-      this.#offset = LOG_HEADER_BYTES;
+      await this.#readHeader(file, window, WINDOW_BYTES);
     } catch (error) {
       throw StorageError.from(error, "read", file);
     }

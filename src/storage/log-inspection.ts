@@ -6,16 +6,15 @@
  * changed.
  */
 import path from "node:path";
-import { Folder, syncFile, useFile, writeFully } from "./folder.ts";
+import { noKeys } from "./encryption/disk-keys.ts";
+import type { DiskKeys } from "./encryption/disk-keys.ts";
+import { encryptedKind } from "./encryption/encrypted-header.ts";
+import { beginLog } from "./encryption/log-cipher.ts";
+import { readHead } from "./file-content.ts";
+import { Folder, readFile, syncFile, useFile, writeFully } from "./folder.ts";
 import { readLogFile, reasonOf, WINDOW_BYTES } from "./log-file-reader.ts";
 import type { FileWindow } from "./log-file-reader.ts";
-import {
-  decodeRecord,
-  encodeLogHeader,
-  encodeRecord,
-  LOG_HEADER_BYTES,
-  RECORD_OVERHEAD_BYTES,
-} from "./log-format.ts";
+import { decodeRecord, encodeRecord, RECORD_OVERHEAD_BYTES } from "./log-format.ts";
 import { nodeFiles } from "./node-files.ts";
 
 /** A record that was found in the file. */
@@ -24,7 +23,7 @@ export interface InspectedRecord {
   readonly payload: Buffer;
   /** Offset of the record in the file. */
   readonly offset: number;
-  /** Whether the record matches its checksum. */
+  /** Whether the record matches its checksum, and its tag if it is encrypted. */
   readonly isProven: boolean;
 }
 
@@ -48,9 +47,10 @@ export interface LogInspection {
  */
 export function inspectLogFile(
   file: string,
+  keys: DiskKeys,
   visit: (record: InspectedRecord) => Promise<void> | void,
 ): Promise<LogInspection> {
-  return readLogFile(nodeFiles, file, async (view, isHeaderWhole) => {
+  return readLogFile(nodeFiles, file, keys, async (view, isHeaderWhole) => {
     if (isHeaderWhole) return inspectRecords(view, visit);
     const { fileBytes: bytes } = view;
     const unreadable = bytes === 0 ? null : { bytes, reason: "incomplete file header" };
@@ -62,7 +62,7 @@ async function inspectRecords(
   view: FileWindow,
   visit: (record: InspectedRecord) => Promise<void> | void,
 ): Promise<LogInspection> {
-  let offset = LOG_HEADER_BYTES;
+  let offset = view.layout.headerBytes;
   let recordCount = 0;
   let unprovenCount = 0;
   for (;;) {
@@ -73,9 +73,10 @@ async function inspectRecords(
     }
     const found = verdict.kind === "bad" ? verdict.unproven : verdict;
     if (found !== undefined && "payload" in found) {
-      const isProven = verdict.kind === "record";
+      const opened = view.layout.open?.(found.payload, offset);
+      const isProven = verdict.kind === "record" && opened?.isProven !== false;
       const end = view.start + found.end;
-      await visit({ payload: found.payload, offset, isProven });
+      await visit({ payload: opened?.content ?? found.payload, offset, isProven });
       recordCount += 1;
       if (!isProven) unprovenCount += 1;
       offset = end;
@@ -100,18 +101,48 @@ async function lastByte(view: FileWindow, from: number): Promise<number> {
 
 /**
  * Writes all records that can be found in `file` to the new file `target`. Each gets a checksum
- * that matches its bytes. Unreadable bytes are left out.
+ * that matches its bytes. Unreadable bytes are left out. The copy of an encrypted file is
+ * encrypted.
  * @throws StorageError, also when `target` already exists.
  */
-export async function repairLogFile(file: string, target: string): Promise<LogInspection> {
+export async function repairLogFile(
+  file: string,
+  target: string,
+  keys = noKeys,
+): Promise<LogInspection> {
+  const isPlain = encryptedKind(await readFile(nodeFiles, file, readHead)) === null;
+  return copyRecords(file, target, isPlain ? noKeys : keys, Infinity);
+}
+
+/**
+ * Writes the records of `file` before `endOffset` to the new file `target`, with `keys.writing`.
+ * @throws StorageError, also when `target` already exists.
+ */
+export function copyRecords(
+  file: string,
+  target: string,
+  keys: DiskKeys,
+  endOffset: number,
+): Promise<LogInspection> {
   const how = { file: target, mode: "create", doing: "write" } as const;
   return useFile(nodeFiles, how, async (opened) => {
-    let end = await writeFully(opened, encodeLogHeader(), 0);
-    const found = await inspectLogFile(file, async ({ payload }) => {
-      const record = Buffer.allocUnsafe(payload.length + RECORD_OVERHEAD_BYTES);
-      encodeRecord(record, 0, payload);
-      end = await writeFully(opened, record, end);
-    });
+    const { header, seal } = beginLog(keys.writing);
+    const pending = [header];
+    let written = 0;
+    let end = header.length;
+    const flush = async (): Promise<void> => {
+      written = await writeFully(opened, Buffer.concat(pending.splice(0)), written);
+    };
+    const copy = async ({ payload, offset }: InspectedRecord): Promise<void> => {
+      if (offset >= endOffset) return;
+      const stored = seal(payload, end);
+      const record = Buffer.allocUnsafe(stored.length + RECORD_OVERHEAD_BYTES);
+      end += encodeRecord(record, 0, stored);
+      pending.push(record);
+      if (end - written >= WINDOW_BYTES) await flush();
+    };
+    const found = await inspectLogFile(file, keys, copy);
+    await flush();
     await syncFile(opened, target);
     await new Folder(nodeFiles, path.dirname(path.resolve(target))).sync();
     return found;

@@ -18,7 +18,7 @@ import type { SnapshotSink } from "../wire/index.ts";
 import type { NamedFile, SnapshotFile } from "./file-names.ts";
 import type { Folder } from "./folder.ts";
 import { scanLogFile } from "./log-file-reader.ts";
-import type { LogScan } from "./log-file-reader.ts";
+import type { LogScan, RecordVisitor } from "./log-file-reader.ts";
 import { indexOfFileWith, isNextZxid, listLogs } from "./log-folder.ts";
 import type { SnapshotDigest } from "./snapshot-format.ts";
 import type { SnapshotStore } from "./snapshot-store.ts";
@@ -189,7 +189,7 @@ async function tryLoad(
   target: RecoveryTarget,
 ): Promise<string | null> {
   // A snapshot without its ending is not worth reading. Compressed ones must be read to find out.
-  if (snapshot.compression === null && !(await snapshots.isWhole(snapshot))) {
+  if (snapshot.compression === null && (await snapshots.isUnfinished(snapshot))) {
     return "it was never finished";
   }
   const loading = target.beginSnapshot();
@@ -259,7 +259,7 @@ class Replay {
 
   async file(file: string): Promise<LogScan> {
     let isFirst = true;
-    return scanLogFile(this.#source.logFolder.files, file, (zxid, payload, end) => {
+    const visit: RecordVisitor = (zxid, payload, end) => {
       this.#checkStart();
       if (zxid <= this.lastZxid) {
         if (zxid > this.#start.zxid) this.#warn("Repeated transaction skipped", file, zxid);
@@ -269,7 +269,9 @@ class Replay {
       isFirst = false;
       this.#take(zxid, Buffer.from(payload), file);
       return true;
-    });
+    };
+    const { files, keys } = this.#source.logFolder;
+    return scanLogFile(files, file, visit, keys);
   }
 
   /** Whether the last transaction of a damaged snapshot was replayed. */

@@ -11,7 +11,7 @@
 import { pipeline } from "node:stream/promises";
 import { Summary } from "../observe/index.ts";
 import type { Logger } from "../observe/index.ts";
-import { WireError, formatHex } from "../wire/index.ts";
+import { formatHex } from "../wire/index.ts";
 import type { SnapshotSink } from "../wire/index.ts";
 import {
   damagedSnapshotName,
@@ -22,21 +22,19 @@ import {
   snapshotFileName,
   unfinishedSnapshotName,
 } from "./file-names.ts";
-import { readCompression } from "./file-content.ts";
+import type { DiskKey } from "./encryption/disk-keys.ts";
+import { encryptedKind } from "./encryption/encrypted-header.ts";
+import { encryptSnapshot } from "./encryption/snapshot-cipher.ts";
+import { compressionOf, readHead } from "./file-content.ts";
 import type { SnapshotFile } from "./file-names.ts";
-import type { FileOps, OpenedFile } from "./file-ops.ts";
+import type { OpenedFile } from "./file-ops.ts";
 import { readFile, syncFile, useFile, writeFully } from "./folder.ts";
 import type { Folder } from "./folder.ts";
-import { nodeFiles } from "./node-files.ts";
-import { compressionDamage, compressor, decompressor } from "./snapshot-compression.ts";
+import { compressor } from "./snapshot-compression.ts";
 import type { SnapshotCompression } from "./snapshot-compression.ts";
-import {
-  SnapshotFileDecoder,
-  SnapshotFileEncoder,
-  snapshotEnding,
-  SNAPSHOT_HEADER_BYTES,
-} from "./snapshot-format.ts";
+import { SnapshotFileEncoder, snapshotEnding, SNAPSHOT_HEADER_BYTES } from "./snapshot-format.ts";
 import type { SnapshotDigest, SnapshotTrailer } from "./snapshot-format.ts";
+import { hasEnding, readSnapshotFile } from "./snapshot-reader.ts";
 import { StorageError } from "./storage-error.ts";
 
 /** A snapshot about to be written. */
@@ -63,8 +61,6 @@ export interface SnapshotStats {
   readonly snapshotMs: Summary;
 }
 
-const READ_BYTES = 256 * 1024;
-
 /** Bytes written between two syncs of an unfinished snapshot. */
 const SYNC_STEP_BYTES = 32 * 1024 * 1024;
 
@@ -81,7 +77,7 @@ export class SnapshotStore {
   readonly #folder: Folder;
   readonly #compression: SnapshotCompression | null;
   readonly #logger: Logger;
-  /** Names of snapshots known to be whole, because a compressed one must be read to check that. */
+  /** Names of snapshots known to be whole, because all but plain ones must be read to check it. */
   readonly #knownWhole = new Set<string>();
 
   /** @param compression compression of new snapshots. */
@@ -103,18 +99,35 @@ export class SnapshotStore {
   /** Whether a snapshot has its ending, which proves that its writer was not interrupted. */
   async isWhole(snapshot: SnapshotFile): Promise<boolean> {
     if (snapshot.compression !== null && this.#knownWhole.has(snapshot.name)) return true;
-    const { files } = this.#folder;
-    const file = this.fileOf(snapshot);
-    const isPlainWhole = await readFile(files, file, async (opened) => {
-      if ((await readCompression(opened)) !== null) return null;
+    const ending = await this.#peekEnding(snapshot);
+    if (typeof ending === "boolean") return ending;
+    if (ending === "encrypted" && this.#knownWhole.has(snapshot.name)) return true;
+    return this.#readEnding(snapshot);
+  }
+
+  /** Whether a snapshot lacks its ending. False for an encrypted one, where `read` finds out. */
+  async isUnfinished(snapshot: SnapshotFile): Promise<boolean> {
+    const ending = await this.#peekEnding(snapshot);
+    return ending === "compressed" ? !(await this.#readEnding(snapshot)) : ending === false;
+  }
+
+  /** Returns whether a snapshot has its ending, or why all of it must be read to find out. */
+  #peekEnding(snapshot: SnapshotFile): Promise<boolean | "compressed" | "encrypted"> {
+    return readFile(this.#folder.files, this.fileOf(snapshot), async (opened) => {
+      const head = await readHead(opened);
+      if (encryptedKind(head) !== null) return "encrypted";
+      if (compressionOf(head) !== null) return "compressed";
       const size = await opened.size();
       if (size < SNAPSHOT_HEADER_BYTES + snapshotEnding.length) return false;
       const ending = Buffer.alloc(snapshotEnding.length);
       await opened.read(ending, size - ending.length);
       return ending.equals(snapshotEnding);
     });
-    if (isPlainWhole !== null) return isPlainWhole;
-    const isWhole = await hasEnding(files, file);
+  }
+
+  async #readEnding(snapshot: SnapshotFile): Promise<boolean> {
+    const { files, keys } = this.#folder;
+    const isWhole = await hasEnding(files, this.fileOf(snapshot), keys);
     if (isWhole) this.#knownWhole.add(snapshot.name);
     return isWhole;
   }
@@ -124,7 +137,8 @@ export class SnapshotStore {
    * @throws WireError when it is damaged; StorageError when it cannot be read.
    */
   async read(snapshot: SnapshotFile, sink: SnapshotSink): Promise<SnapshotTrailer> {
-    const trailer = await readSnapshotFile(this.fileOf(snapshot), sink, this.#folder.files);
+    const { files, keys } = this.#folder;
+    const trailer = await readSnapshotFile(this.fileOf(snapshot), sink, keys, files);
     this.#knownWhole.add(snapshot.name);
     return trailer;
   }
@@ -139,14 +153,15 @@ export class SnapshotStore {
     isCancelled: () => boolean,
   ): Promise<void> {
     const startMs = performance.now();
-    const { files } = this.#folder;
+    const { files, keys } = this.#folder;
     const file = this.#folder.fileOf(unfinishedSnapshotName(info.lastProcessedZxid));
     const how = { file, mode: "replace", doing: "write snapshot" } as const;
     try {
       await useFile(files, how, async (opened) => {
         const bytes = encodeAll(chunks, info, isCancelled);
         const written = { file, bytes: 0 };
-        await pipeline(bytes, compressor(this.#compression), writeTo(opened, written));
+        const write = writeTo(opened, written, keys.writing);
+        await pipeline(bytes, compressor(this.#compression), write);
         this.stats.lastSnapshotBytes = written.bytes;
         await syncFile(opened, file);
       });
@@ -234,72 +249,6 @@ export class SnapshotStore {
   }
 }
 
-/**
- * Reads a snapshot file, compressed or not, into `sink` and checks its checksums.
- * @throws WireError when it is damaged; StorageError when it cannot be read.
- */
-export async function readSnapshotFile(
-  file: string,
-  sink: SnapshotSink,
-  files: FileOps = nodeFiles,
-): Promise<SnapshotTrailer> {
-  const decoder = new SnapshotFileDecoder(sink);
-  await forEachChunk(files, file, (chunk) => {
-    decoder.push(chunk);
-  });
-  return decoder.end();
-}
-
-/** Whether a compressed snapshot can be decompressed and has the ending of a whole snapshot. */
-async function hasEnding(files: FileOps, file: string): Promise<boolean> {
-  let ending: Buffer = Buffer.alloc(0);
-  try {
-    await forEachChunk(files, file, (chunk) => {
-      const tail = chunk.subarray(-snapshotEnding.length);
-      ending = Buffer.concat([ending, tail]).subarray(-snapshotEnding.length);
-    });
-  } catch (error) {
-    if (error instanceof WireError) return false;
-    throw error;
-  }
-  return ending.equals(snapshotEnding);
-}
-
-/** Passes the decompressed bytes of a snapshot to `take`. A chunk is valid only during the call. */
-async function forEachChunk(
-  files: FileOps,
-  file: string,
-  take: (chunk: Buffer) => void,
-): Promise<void> {
-  try {
-    await readFile(files, file, async (opened) => {
-      const compression = await readCompression(opened);
-      await pipeline(
-        readAll(opened, compression !== null),
-        decompressor(compression),
-        async (chunks: AsyncIterable<Buffer>) => {
-          for await (const chunk of chunks) take(chunk);
-        },
-      );
-    });
-  } catch (error) {
-    const cause = error instanceof StorageError ? error.cause : error;
-    throw compressionDamage(cause) ?? error;
-  }
-}
-
-/** Yields a file's bytes. Without `isKept`, each chunk is overwritten by the next one. */
-async function* readAll(opened: OpenedFile, isKept: boolean): AsyncGenerator<Buffer> {
-  let chunk = Buffer.allocUnsafeSlow(READ_BYTES);
-  for (let position = 0; ;) {
-    const bytesRead = await opened.read(chunk, position);
-    if (bytesRead === 0) return;
-    position += bytesRead;
-    yield chunk.subarray(0, bytesRead);
-    if (isKept) chunk = Buffer.allocUnsafeSlow(READ_BYTES);
-  }
-}
-
 /** Yields a snapshot's bytes: header, body and trailer. */
 async function* encodeAll(
   chunks: Iterable<Buffer> | AsyncIterable<Buffer>,
@@ -319,11 +268,16 @@ async function* encodeAll(
 
 /**
  * Returns a pipeline's last stage, which writes to a file, syncs it as it grows, and counts bytes.
+ * With a key, it encrypts the file.
  */
-function writeTo(opened: OpenedFile, written: { readonly file: string; bytes: number }) {
+function writeTo(
+  opened: OpenedFile,
+  written: { readonly file: string; bytes: number },
+  key: DiskKey | null,
+) {
   return async (chunks: AsyncIterable<Buffer>): Promise<void> => {
     let unsynced = 0;
-    for await (const chunk of chunks) {
+    for await (const chunk of key === null ? chunks : encryptSnapshot(chunks, key)) {
       written.bytes = await writeFully(opened, chunk, written.bytes);
       unsynced += chunk.length;
       if (unsynced < SYNC_STEP_BYTES) continue;

@@ -10,6 +10,9 @@ import { errnoOf } from "../base/index.ts";
  *   format or other files; the server must not start with it.
  * - `unknown-txn`: this version does not know a logged transaction; the server must not start, but
  *   the file is undamaged.
+ * - `missing-key`, `unknown-format`: an encrypted file needs another key, or a later version; the
+ *   server must not start, but the file is undamaged.
+ * - `bad-key-file`: the key file cannot be read, or has something other than keys.
  * - `missing-snapshot`: the log exists, but not the snapshot that it builds on.
  * - `wrong-ensemble`: the data belongs to another ensemble than the server.
  * - `missing-folder`: a data folder does not exist, and must not be created.
@@ -29,6 +32,9 @@ export type StorageErrorCode =
   | "corrupt-epoch"
   | "corrupt-volume"
   | "unknown-txn"
+  | "missing-key"
+  | "unknown-format"
+  | "bad-key-file"
   | "wrong-ensemble"
   | "missing-snapshot"
   | "missing-folder"

@@ -1,5 +1,6 @@
 /** Settings that a server's storage is opened with, and the results that it returns. */
 import type { Logger } from "../observe/index.ts";
+import type { DiskKeys } from "./encryption/disk-keys.ts";
 import type { Epochs } from "./epoch-files.ts";
 import type { FileOps } from "./file-ops.ts";
 import type { RecoveredHistory } from "./recovery.ts";
@@ -30,6 +31,8 @@ export interface StorageOptions {
   readonly txnLogSizeLimitBytes?: number;
   /** Milliseconds after which a sync of the log is logged as slow. @default 1000 */
   readonly fsyncWarningThresholdMs?: number;
+  /** The keys of logs and snapshots. @default none */
+  readonly keys?: DiskKeys;
   /** The file system of the folders. @default the machine's */
   readonly files?: FileOps;
 }

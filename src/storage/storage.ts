@@ -20,6 +20,7 @@ import type { VolumeRecord } from "../wire/index.ts";
 import { openDataFolders } from "./data-folders.ts";
 import type { DataFolders } from "./data-folders.ts";
 import { readActiveConfig, saveActiveConfig } from "./config-file.ts";
+import type { DiskKeys } from "./encryption/disk-keys.ts";
 import { recoverEpochs, saveAcceptedEpoch, saveCurrentEpoch } from "./epoch-files.ts";
 import { LogHistory } from "./log-history.ts";
 import { truncateLogs } from "./log-folder.ts";
@@ -72,14 +73,15 @@ export class Storage {
       forceSync: options.forceSync,
       sizeLimitBytes: options.txnLogSizeLimitBytes ?? 0,
       syncWarningMs: options.fsyncWarningThresholdMs ?? FSYNC_WARNING_THRESHOLD_MS,
+      created: () => void folders.keyRing?.recount(),
     });
   }
 
   /**
    * Opens the storage: creates missing folders, locks them against other servers, and removes the
    * leftovers of interrupted writes.
-   * @throws StorageError `missing-folder`, `not-writable`, `locked`, `misplaced-files`, `no-space`
-   * or `io`.
+   * @throws StorageError `missing-folder`, `not-writable`, `locked`, `misplaced-files`, `no-space`,
+   * `missing-key` or `io`.
    */
   static async open(options: StorageOptions): Promise<Storage> {
     assert(options.snapRetainCount >= 1, "At least one snapshot must be kept");
@@ -119,6 +121,23 @@ export class Storage {
     return this.#quarantine.count;
   }
 
+  /** The number of logs and snapshots by the id of their key; empty without a key file. */
+  get filesByKey(): ReadonlyMap<string, number> {
+    return this.#folders.keyRing?.fileCounts ?? new Map();
+  }
+
+  /**
+   * Puts other keys in force. If another key encrypts, the next transaction begins a new log file.
+   * @throws StorageError `missing-key` when they lack a key in use; nothing changes then.
+   */
+  replaceKeys(keys: DiskKeys): void {
+    const { keyRing } = this.#folders;
+    assert(keyRing !== null, "Only a storage that was opened with keys gets others");
+    const isRotated = keys.writing?.id !== keyRing.writing?.id;
+    keyRing.replace(keys);
+    if (isRotated) this.#log.roll();
+  }
+
   /**
    * Moves the whole history aside because of `damage`, after `recover` has failed. The next
    * `recover` finds no history. `isQuarantined` stays true, even after restarts, until a current
@@ -135,7 +154,7 @@ export class Storage {
    * transactions are being appended.
    * @param recentCount how many of the newest replayed transactions to return.
    * @throws StorageError `corrupt-log`, `corrupt-snapshot`, `missing-snapshot`, `misplaced-files`,
-   * `unknown-txn` or `corrupt-epoch`: the server must not start.
+   * `missing-key`, `unknown-format`, `unknown-txn` or `corrupt-epoch`: the server must not start.
    */
   recover(target: RecoveryTarget, recentCount: number): Promise<RecoveredState> {
     return this.#exclusive(async () => {
@@ -350,7 +369,9 @@ export class Storage {
   /** Runs `operation` after all operations queued before it. */
   #exclusive<T>(operation: () => Promise<T>): Promise<T> {
     if (this.#isClosed) return Promise.reject(new StorageError("closed", "Storage is closed"));
-    const result = this.#queue.then(operation);
+    const { keyRing } = this.#folders;
+    const running = this.#queue.then(operation);
+    const result = keyRing === null ? running : running.finally(() => keyRing.recount());
     this.#queue = result.then(
       () => undefined,
       () => undefined,

@@ -6,6 +6,7 @@
  * of a crash, do not count as stray.
  */
 import path from "node:path";
+import { isMissingKey } from "./encryption/disk-keys.ts";
 import { readContent } from "./file-content.ts";
 import { isLeftover, parseLogNames, parseSnapshotNames, VERSION_FOLDER } from "./file-names.ts";
 import type { NamedFile } from "./file-names.ts";
@@ -84,7 +85,7 @@ export async function refuseStrayFilesBeside(files: FileOps, versioned: string):
 }
 
 async function findIn(home: Folder): Promise<StrayFile[]> {
-  const above = new Folder(home.files, path.dirname(home.path));
+  const above = new Folder(home.files, path.dirname(home.path), home.keys);
   const names = await namesIn(home);
   const read = { log: parseLogNames(names), snapshot: parseSnapshotNames(names) };
   const known = new Set([...read.log, ...read.snapshot].map(({ name }) => name));
@@ -153,7 +154,12 @@ async function isNewer(stray: StrayFile, { lastZxid, snapshotZxid }: Recovered):
   // A log ends before the next one begins. If servers read a later log, this one is not newer.
   if (kind === "log" && zxid !== null && read.some((next) => next.zxid > zxid)) return false;
   if (kind === "log" && !isCompressed) {
-    const scan = await scanLogFile(folder.files, folder.fileOf(name), () => true).catch(() => null);
+    const scanning = scanLogFile(folder.files, folder.fileOf(name), () => true, folder.keys);
+    const scan = await scanning.catch((error: unknown) => {
+      // Without its key, nothing shows that the file is older. Beside an empty disk it is newer.
+      if (isMissingKey(error) && (snapshotZxid >= 0n || lastZxid > 0n)) throw error;
+      return null;
+    });
     if (scan !== null) return (scan.lastZxid ?? 0n) > lastZxid;
   }
   if (zxid === null) return snapshotZxid < 0n && lastZxid === 0n;

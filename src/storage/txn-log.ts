@@ -16,12 +16,12 @@ import { assert } from "../base/index.ts";
 import { Summary } from "../observe/index.ts";
 import type { Logger } from "../observe/index.ts";
 import { payloadZxid } from "../wire/index.ts";
+import { beginLog } from "./encryption/log-cipher.ts";
 import type { Folder } from "./folder.ts";
 import { UNSYNCED_BYTES_MAX } from "./log-damage-format.ts";
 import { LogFileWriter } from "./log-file-writer.ts";
 import {
   encodeRecord,
-  LOG_HEADER_BYTES,
   PAYLOAD_BYTES_MAX,
   PAYLOAD_BYTES_MIN,
   RECORD_OVERHEAD_BYTES,
@@ -41,6 +41,8 @@ export interface TxnLogOptions {
   readonly sizeLimitBytes: number;
   /** Milliseconds after which a sync is logged as slow. */
   readonly syncWarningMs: number;
+  /** Called when a new file is in the folder. */
+  readonly created: () => void;
 }
 
 /** Counters since the start, for metrics. */
@@ -59,6 +61,7 @@ export interface TxnLogStats {
 interface FileStart {
   readonly at: number;
   readonly zxid: bigint;
+  readonly header: Buffer;
 }
 
 /** Buffered bytes on their way to the disk. */
@@ -91,6 +94,8 @@ export class TxnLog {
   #gatheredBytes = 0;
   #fileStarts: FileStart[] = [];
   #spare: Buffer | null = Buffer.allocUnsafeSlow(BUFFER_BYTES);
+  /** The file of the last appended record. */
+  #lastFile = beginLog(null);
   /** Size that the file of the last appended record will have. */
   #lastFileBytes = 0;
   #startsNewFile = true;
@@ -123,16 +128,20 @@ export class TxnLog {
   append(zxid: bigint, payload: Buffer): void {
     if (this.#failure !== null) throw this.#failure;
     assert(payload.length >= PAYLOAD_BYTES_MIN, "A payload has a header");
-    assert(payload.length <= PAYLOAD_BYTES_MAX, "A payload fits in a log record");
     assert(payloadZxid(payload) === zxid, "A payload is appended under its own zxid");
     if (this.#startsNewFile) {
-      this.#fileStarts.push({ at: this.#gatheredBytes, zxid });
-      this.#lastFileBytes = LOG_HEADER_BYTES;
+      this.#lastFile = beginLog(this.#options.folder.keys.writing);
+      const { header } = this.#lastFile;
+      this.#fileStarts.push({ at: this.#gatheredBytes, zxid, header });
+      this.#lastFileBytes = header.length;
       this.#startsNewFile = false;
     }
-    const recordBytes = payload.length + RECORD_OVERHEAD_BYTES;
+    // Encrypted here and only here, so that a retry after a full disk writes the same bytes.
+    const stored = this.#lastFile.seal(payload, this.#lastFileBytes);
+    assert(stored.length <= PAYLOAD_BYTES_MAX, "A payload fits in a log record");
+    const recordBytes = stored.length + RECORD_OVERHEAD_BYTES;
     this.#reserve(recordBytes);
-    this.#gatheredBytes = encodeRecord(this.#gathering, this.#gatheredBytes, payload);
+    this.#gatheredBytes = encodeRecord(this.#gathering, this.#gatheredBytes, stored);
     this.#lastFileBytes += recordBytes;
     const limit = this.#options.sizeLimitBytes;
     if (limit > 0 && this.#lastFileBytes >= limit) this.#startsNewFile = true;
@@ -214,7 +223,7 @@ export class TxnLog {
     for (let next = fileStarts[0]; next !== undefined; next = fileStarts[0]) {
       await this.#writeUpTo(batch, next.at);
       await this.#closeCurrent();
-      this.#current = await this.#createFile(next.zxid);
+      this.#current = await this.#createFile(next);
       fileStarts.shift();
     }
     await this.#writeUpTo(batch, batch.end);
@@ -251,9 +260,10 @@ export class TxnLog {
     });
   }
 
-  async #createFile(zxid: bigint): Promise<LogFileWriter> {
-    const created = await LogFileWriter.create(zxid, this.#options);
+  async #createFile({ zxid, header }: FileStart): Promise<LogFileWriter> {
+    const created = await LogFileWriter.create(zxid, header, this.#options);
     this.#options.logger.debug("Transaction log file created", { file: created.file });
+    this.#options.created();
     return created;
   }
 

@@ -4,6 +4,8 @@
  * The last transaction found is then the end of the log at some moment during the check.
  */
 import path from "node:path";
+import { noKeys } from "./encryption/disk-keys.ts";
+import { findNeededKeys, refuseMissingKeys } from "./encryption/needed-keys.ts";
 import { readEpochs } from "./epoch-files.ts";
 import { VERSION_FOLDER } from "./file-names.ts";
 import { Folder } from "./folder.ts";
@@ -16,7 +18,10 @@ import type { StorageOptions } from "./storage-options.ts";
 import { refuseStrayFilesBeside } from "./stray-files.ts";
 
 /** The folders to verify, and settings. */
-export interface VerifiedFolders extends Pick<StorageOptions, "dataDir" | "dataLogDir" | "logger"> {
+export interface VerifiedFolders extends Pick<
+  StorageOptions,
+  "dataDir" | "dataLogDir" | "logger" | "keys"
+> {
   /** Whether logs without a snapshot count as a complete history. @default false */
   readonly trustEmpty?: boolean;
   /** Snapshots with a higher zxid are left out. @default none is */
@@ -41,11 +46,12 @@ export async function verifyFolders(
   folders: VerifiedFolders,
   target: RecoveryTarget,
 ): Promise<VerifiedState> {
-  const { logger } = folders;
-  const snapFolder = new Folder(nodeFiles, path.resolve(folders.dataDir, VERSION_FOLDER));
-  const logFolder = new Folder(nodeFiles, path.resolve(folders.dataLogDir, VERSION_FOLDER));
+  const { logger, keys = noKeys } = folders;
+  const snapFolder = new Folder(nodeFiles, path.resolve(folders.dataDir, VERSION_FOLDER), keys);
+  const logFolder = new Folder(nodeFiles, path.resolve(folders.dataLogDir, VERSION_FOLDER), keys);
   const snapshots = new SnapshotStore(snapFolder, null, logger);
   for (const folder of new Set([snapFolder.path, logFolder.path])) await refuseMissing(folder);
+  if (keys.keyFile !== null) refuseMissingKeys(await findNeededKeys([snapFolder, logFolder]), keys);
   const source = {
     snapshots,
     logFolder,

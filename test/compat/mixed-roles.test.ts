@@ -7,7 +7,7 @@
 import { readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { inspectLogFile } from "../../src/storage/index.ts";
+import { inspectLogFile, noKeys } from "../../src/storage/index.ts";
 import { OpCode, decodeTxn } from "../../src/wire/index.ts";
 import { unusualWarnings } from "./support/apache-warnings.ts";
 import { installApacheZooKeeper } from "./support/apache-zookeeper.ts";
@@ -149,7 +149,7 @@ await describeWithPeers("Voters and observers of Apache 3.8, 3.9 and ours", inst
     const records = new Map<bigint, Buffer>();
     for (const name of await readdir(folder)) {
       if (!name.startsWith("log.")) continue;
-      await inspectLogFile(join(folder, name), ({ payload, isProven }) => {
+      await inspectLogFile(join(folder, name), noKeys, ({ payload, isProven }) => {
         expect(isProven).toBe(true);
         records.set(decodeTxn(payload).header.zxid, Buffer.from(payload));
       });

@@ -2,6 +2,7 @@
  * `ensemble inspect compare LEFT RIGHT`: shows where two snapshots differ in nodes and bytes.
  * ZooKeeper's counterpart is SnapshotComparer, which has the same thresholds.
  */
+import { readKeyFile } from "../../storage/index.ts";
 import { formatTable } from "../table.ts";
 import { readTreeSizes } from "./tree-sizes.ts";
 import type { SubtreeSize } from "./tree-sizes.ts";
@@ -17,11 +18,12 @@ type Sizes = ReadonlyMap<string, SubtreeSize>;
 export async function compare(
   leftFile: string,
   rightFile: string,
-  thresholds: Thresholds,
+  { keyFile, ...thresholds }: Thresholds & { readonly keyFile?: string },
   print: (line: string) => void,
 ): Promise<void> {
-  const left = await readTreeSizes(leftFile);
-  const right = await readTreeSizes(rightFile);
+  const keys = readKeyFile(keyFile);
+  const left = await readTreeSizes(leftFile, keys);
+  const right = await readTreeSizes(rightFile, keys);
   for (const line of totals(left, right)) print(line);
   const rows = differences(left, right, thresholds);
   if (rows.length === 0) return;

@@ -3,8 +3,8 @@
  * It can also repair the log: it first reports what a repair would do, and writes the result to
  * another file. ZooKeeper's counterpart is TxnLogToolkit.
  */
-import { inspectLogFile, repairLogFile } from "../../storage/index.ts";
-import type { LogInspection } from "../../storage/index.ts";
+import { inspectLogFile, readKeyFile, repairLogFile } from "../../storage/index.ts";
+import type { DiskKeys, LogInspection } from "../../storage/index.ts";
 import { WireError, decodeTxn, formatHex, payloadZxid } from "../../wire/index.ts";
 import { describeTxn, formatTxn } from "./format-txn.ts";
 import { InspectError } from "./inspect-error.ts";
@@ -15,6 +15,7 @@ export interface LogFlags {
   readonly data?: boolean;
   readonly recover?: boolean;
   readonly yes?: boolean;
+  readonly keyFile?: string;
 }
 
 type Print = (line: string) => void;
@@ -22,12 +23,13 @@ type Print = (line: string) => void;
 /** @throws InspectError `damaged` when the file contains anything but valid records. */
 export async function inspectLog(file: string, flags: LogFlags, print: Print): Promise<void> {
   await refuseOtherContent(file, "log");
-  if (flags.recover === true) await recover(file, flags.yes === true, print);
-  else await dump(file, flags, print);
+  const keys = readKeyFile(flags.keyFile);
+  if (flags.recover === true) await recover(file, keys, flags.yes === true, print);
+  else await dump(file, keys, flags, print);
 }
 
-async function dump(file: string, flags: LogFlags, print: Print): Promise<void> {
-  const found = await inspectLogFile(file, ({ payload, offset, isProven }) => {
+async function dump(file: string, keys: DiskKeys, flags: LogFlags, print: Print): Promise<void> {
+  const found = await inspectLogFile(file, keys, ({ payload, offset, isProven }) => {
     const line = formatRecord(payload, flags);
     if (flags.json === true) print(line);
     else print(isProven ? line : `WRONG CHECKSUM at offset ${offset}: ${line}`);
@@ -52,8 +54,13 @@ function formatRecord(payload: Buffer, { json, data }: LogFlags): string {
   }
 }
 
-async function recover(file: string, isConfirmed: boolean, print: Print): Promise<void> {
-  const found = await inspectLogFile(file, ({ payload, offset, isProven }) => {
+async function recover(
+  file: string,
+  keys: DiskKeys,
+  isConfirmed: boolean,
+  print: Print,
+): Promise<void> {
+  const found = await inspectLogFile(file, keys, ({ payload, offset, isProven }) => {
     if (!isProven) print(`WRONG CHECKSUM at offset ${offset}: ${formatRecord(payload, {})}`);
   });
   print(summaryOf(found));
@@ -67,8 +74,8 @@ async function recover(file: string, isConfirmed: boolean, print: Print): Promis
     throw new InspectError("damaged", `${damageOf(file, found)}; with --yes, ${what} out`);
   }
   let last = 0n;
-  await repairLogFile(file, target);
-  const repaired = await inspectLogFile(target, ({ payload }) => {
+  await repairLogFile(file, target, keys);
+  const repaired = await inspectLogFile(target, keys, ({ payload }) => {
     last = payloadZxid(payload);
   });
   print(`Wrote '${target}', ${repaired.recordCount} transactions up to ${formatHex(last)}`);

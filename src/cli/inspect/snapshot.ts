@@ -3,8 +3,8 @@
  * as it is read, so that the size of the file does not matter. ZooKeeper's counterpart is
  * SnapshotFormatter.
  */
-import { StorageError, readSnapshotFile } from "../../storage/index.ts";
-import type { SnapshotTrailer } from "../../storage/index.ts";
+import { StorageError, readKeyFile, readSnapshotFile } from "../../storage/index.ts";
+import type { DiskKeys, SnapshotTrailer } from "../../storage/index.ts";
 import { WireError, formatHex } from "../../wire/index.ts";
 import type { SnapshotNode, SnapshotSink } from "../../wire/index.ts";
 import { timeText } from "./format-txn.ts";
@@ -15,6 +15,7 @@ export interface SnapshotFlags {
   readonly json?: boolean;
   readonly data?: boolean;
   readonly summary?: boolean;
+  readonly keyFile?: string;
 }
 
 type Print = (line: string) => void;
@@ -41,17 +42,21 @@ export async function inspectSnapshot(
       if (flags.summary !== true) printNode(node, flags, print);
     },
   };
-  const trailer = await readSnapshot(file, sink);
+  const trailer = await readSnapshot(file, sink, readKeyFile(flags.keyFile));
   const totals = { ...counts, ...describeTrailer(trailer) };
   if (flags.json === true) print(JSON.stringify({ summary: totals }));
   else for (const [key, value] of Object.entries(totals)) print(`${key}: ${value}`);
 }
 
 /** Reads a snapshot like `readSnapshotFile`, but throws `InspectError` when the file is damaged. */
-export async function readSnapshot(file: string, sink: SnapshotSink): Promise<SnapshotTrailer> {
+export async function readSnapshot(
+  file: string,
+  sink: SnapshotSink,
+  keys: DiskKeys,
+): Promise<SnapshotTrailer> {
   await refuseOtherContent(file, "snapshot");
   try {
-    return await readSnapshotFile(file, sink);
+    return await readSnapshotFile(file, sink, keys);
   } catch (error) {
     const cause = error instanceof StorageError ? error.cause : error;
     if (!(cause instanceof WireError)) throw error;

@@ -2,17 +2,24 @@
  * `ensemble inspect summary FILE [PATH] [DEPTH]`: prints how many nodes and how much data are below
  * each node of a snapshot. ZooKeeper's counterpart is SnapshotRecursiveSummary.
  */
+import { readKeyFile } from "../../storage/index.ts";
 import { formatTable } from "../table.ts";
 import { InspectError } from "./inspect-error.ts";
 import { readTreeSizes } from "./tree-sizes.ts";
 
+interface SummaryOptions {
+  readonly root: string;
+  readonly depth: number;
+  readonly keyFile?: string;
+}
+
 /** Prints the nodes that have children, down to `depth` levels below `root`; 0 means all levels. */
 export async function summarise(
   file: string,
-  { root, depth }: { readonly root: string; readonly depth: number },
+  { root, depth, keyFile }: SummaryOptions,
   print: (line: string) => void,
 ): Promise<void> {
-  const sizes = await readTreeSizes(file);
+  const sizes = await readTreeSizes(file, readKeyFile(keyFile));
   if (!sizes.has(root)) throw new InspectError("usage", `'${file}' has no node '${root}'`);
   const prefix = root === "/" ? "/" : `${root}/`;
   const rows: string[][] = [];

@@ -1,4 +1,5 @@
 /** Computes the size of each subtree of a snapshot, in nodes and bytes. */
+import type { DiskKeys } from "../../storage/index.ts";
 import { parentPath } from "../../wire/index.ts";
 import type { SnapshotSink } from "../../wire/index.ts";
 import { readSnapshot } from "./snapshot.ts";
@@ -18,7 +19,10 @@ export interface SubtreeSize {
  *
  * @throws InspectError `damaged`
  */
-export async function readTreeSizes(file: string): Promise<Map<string, SubtreeSize>> {
+export async function readTreeSizes(
+  file: string,
+  keys: DiskKeys,
+): Promise<Map<string, SubtreeSize>> {
   const sizes = new Map<string, SubtreeSize>();
   const ignore = (): void => undefined;
   const sink: SnapshotSink = {
@@ -29,7 +33,7 @@ export async function readTreeSizes(file: string): Promise<Map<string, SubtreeSi
       sizes.set(path === "" ? "/" : path, { nodes: 1, bytes: data?.length ?? 0, version });
     },
   };
-  await readSnapshot(file, sink);
+  await readSnapshot(file, sink, keys);
   for (const [path, size] of [...sizes].reverse()) {
     const parent = path === "/" ? undefined : sizes.get(parentPath(path));
     if (parent === undefined) continue;

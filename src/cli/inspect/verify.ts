@@ -6,7 +6,7 @@
 import { existsSync } from "node:fs";
 import path from "node:path";
 import { TreeRecovery } from "../../tree/index.ts";
-import { StorageError, verifyFolders } from "../../storage/index.ts";
+import { StorageError, readKeyFile, verifyFolders } from "../../storage/index.ts";
 import { formatHex } from "../../wire/index.ts";
 import { findDataFolders } from "../did-you-mean.ts";
 import { printingLogger } from "../printing-logger.ts";
@@ -17,6 +17,7 @@ export interface VerifiedFolders {
   readonly dataDir: string;
   readonly dataLogDir: string;
   readonly trustEmpty: boolean;
+  readonly keyFile?: string;
 }
 
 /** @throws InspectError `damaged` when a server would refuse the folders. */
@@ -26,7 +27,8 @@ export async function verify(
 ): Promise<void> {
   const target = new TreeRecovery();
   const logger = printingLogger(print);
-  const state = await verifyFolders({ ...folders, logger }, target).catch((error: unknown) => {
+  const source = { ...folders, logger, keys: readKeyFile(folders.keyFile) };
+  const state = await verifyFolders(source, target).catch((error: unknown) => {
     if (isCorruption(error)) throw new InspectError("damaged", error.message);
     refuseWithoutData(folders.dataDir);
     throw error;
@@ -45,7 +47,7 @@ export async function verify(
 }
 
 /** @throws InspectError `usage` when no server has used the folder. */
-function refuseWithoutData(dataDir: string): void {
+export function refuseWithoutData(dataDir: string): void {
   if (existsSync(path.join(dataDir, "version-2"))) return;
   const meant = findDataFolders(dataDir).map((folder) => `'${folder}'`);
   const hint = meant.length === 0 ? "" : `; did you mean ${meant.join(" or ")}?`;

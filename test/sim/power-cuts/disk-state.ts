@@ -20,7 +20,7 @@ import type { Found, Place } from "./history.ts";
 /** Settings that the workloads vary. */
 export type StorageShape = Pick<
   StorageOptions,
-  "dataLogDir" | "preAllocBytes" | "snapRetainCount" | "snapshotCompression" | "forceSync"
+  "dataLogDir" | "preAllocBytes" | "snapRetainCount" | "snapshotCompression" | "forceSync" | "keys"
 > & { readonly txnLogSizeLimitBytes: number };
 
 export const dataDir = "/data";

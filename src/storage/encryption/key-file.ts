@@ -1,0 +1,62 @@
+/**
+ * Reads a key file. Each line has a key of 32 bytes, in base64 or hexadecimal, and `#` begins a
+ * comment. The first key encrypts, and all keys decrypt. Messages never quote a line, because even
+ * a wrong line may have most of a key.
+ */
+import { TextError } from "../../base/index.ts";
+import { FileError, readUserText, syncUserFile } from "../../files/index.ts";
+import { StorageError } from "../storage-error.ts";
+import { diskKeyOf, noKeys } from "./disk-keys.ts";
+import type { DiskKey, DiskKeys } from "./disk-keys.ts";
+
+const HEXADECIMAL = /^[0-9a-f]{64}$/iu;
+const BASE64 = /^[\w+/-]{43}=?$/u;
+
+const EXPECTED = "a key of 32 bytes in base64 or hexadecimal, as from 'openssl rand -base64 32'";
+
+/** How a server uses a key file. */
+export interface EncryptionSettings {
+  readonly keyFile: string;
+  /** Whether new files are plain. */
+  readonly isDecryptOnly: boolean;
+}
+
+/** Returns the keys of a server; none without settings. @throws StorageError `bad-key-file` */
+export function readServerKeys(settings: EncryptionSettings | null): DiskKeys {
+  const keys = readKeyFile(settings?.keyFile);
+  return settings?.isDecryptOnly === true ? { ...keys, writing: null } : keys;
+}
+
+/** Returns the keys in a file; none without a file. @throws StorageError `bad-key-file` */
+export function readKeyFile(keyFile: string | undefined): DiskKeys {
+  if (keyFile === undefined) return noKeys;
+  try {
+    const keys = parseKeys(readUserText(keyFile), keyFile);
+    // A power failure must not take a new key away, and leave the writes that need it.
+    syncUserFile(keyFile);
+    return keys;
+  } catch (error) {
+    if (!(error instanceof FileError || error instanceof TextError)) throw error;
+    throw badKeyFile(keyFile, error.message);
+  }
+}
+
+function parseKeys(text: string, keyFile: string): DiskKeys {
+  const all: DiskKey[] = [];
+  for (const [index, line] of text.split(/\r\n|\r|\n/u).entries()) {
+    const word = line.replace(/#.*/u, "").trim();
+    if (word === "") continue;
+    if (!HEXADECIMAL.test(word) && !BASE64.test(word)) {
+      const found = `found another text of ${word.length} characters`;
+      throw badKeyFile(keyFile, `${keyFile}:${index + 1}: expected ${EXPECTED}, ${found}`);
+    }
+    all.push(diskKeyOf(Buffer.from(word, HEXADECIMAL.test(word) ? "hex" : "base64")));
+  }
+  const [writing] = all;
+  if (writing !== undefined) return { keyFile, all, writing };
+  throw badKeyFile(keyFile, `${keyFile}: expected ${EXPECTED}, found none`);
+}
+
+function badKeyFile(file: string, reason: string): StorageError {
+  return new StorageError("bad-key-file", `Cannot use the key file: ${reason}`, { file });
+}
