@@ -9,6 +9,7 @@ const FOLDERS: readonly string[] = ["dataDir", "dataLogDir"];
 const FILES: readonly string[] = [
   "dynamicConfigFile",
   "ensemble.audit.file",
+  "ensemble.encryption.keyFile",
   "java.security.auth.login.config",
   "ssl.keyStore.location",
   "ssl.keyStore.passwordPath",

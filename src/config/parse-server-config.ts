@@ -14,6 +14,7 @@ import { checkPaths } from "./check-paths.ts";
 import type { ConfigError } from "./config-error.ts";
 import type { ConfigSource } from "./config-source.ts";
 import { ConfigValues } from "./config-values.ts";
+import { readDiskEncryption } from "./disk-encryption.ts";
 import { findDataFolders } from "./find-data-folders.ts";
 import { readAdminHttps } from "./https-settings.ts";
 import { readHost, readMembership } from "./membership.ts";
@@ -157,6 +158,7 @@ function readDisk(values: ConfigValues, dataDir: string, warnings: string[]) {
     snapCount: values.integer("snapCount"),
     snapSizeLimitKb: values.integer("snapSizeLimitInKb"),
     snapshotCompression: readCompression(values, warnings),
+    diskEncryption: readDiskEncryption(values),
     txnLogSizeLimitKb: values.integer("txnLogSizeLimitInKb"),
     preAllocSizeKb: values.integer("preAllocSize"),
     forceSync: values.boolean("forceSync"),

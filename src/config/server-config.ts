@@ -5,6 +5,7 @@
  */
 import type { ServerSpec } from "../wire/index.ts";
 import type { AuthSettings } from "./auth-settings.ts";
+import type { DiskEncryption } from "./disk-encryption.ts";
 import type { LiveSettings } from "./live-settings.ts";
 import type { MetricsConfig } from "./metrics-config.ts";
 import type { HttpsSettings, TlsSettings } from "./port-tls.ts";
@@ -140,6 +141,8 @@ export interface ServerConfig {
   readonly snapSizeLimitKb: number;
   /** Compression of new snapshots; null for none. @default null */
   readonly snapshotCompression: "gz" | "snappy" | null;
+  /** Encryption of logs and snapshots; null without a key file. */
+  readonly diskEncryption: DiskEncryption | null;
   /** Size at which a log file is closed, in KiB; 0 or less is unlimited. @default -1 */
   readonly txnLogSizeLimitKb: number;
   /** Step by which log files grow, in KiB. @default 65536 */

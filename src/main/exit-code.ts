@@ -3,6 +3,7 @@
 /** ZooKeeper's exit codes for a failed start, by the code of the error. */
 const serverCodes: ReadonlyMap<unknown, number> = new Map([
   ["CONFIG_INVALID", 2],
+  ["bad-key-file", 2],
   // The name of the address to listen on cannot be resolved.
   ["ENOTFOUND", 2],
   ["EAI_AGAIN", 2],

@@ -5,7 +5,7 @@
 import { createServer } from "node:net";
 import type { Clock } from "../base/index.ts";
 import { nullLogger } from "../observe/index.ts";
-import { checkDataFolders } from "../storage/index.ts";
+import { checkDataFolders, readServerKeys } from "../storage/index.ts";
 import type { ServerConfig } from "../config/index.ts";
 import { openKerberos } from "./auth/index.ts";
 import { listen } from "./net/endpoint.ts";
@@ -14,13 +14,14 @@ import { ServerTls, probeMembers } from "./tls/index.ts";
 
 /**
  * @returns warnings about certificates, and about members that are not ready for TLS.
- * @throws StorageError when the data folders cannot be used.
+ * @throws StorageError when the data folders or their keys cannot be used.
  * @throws ConfigError when a key store, trust store or keytab cannot be used.
  * @throws ListenError when this machine cannot listen at a configured address.
  */
 export async function checkSurroundings(config: ServerConfig, clock: Clock): Promise<string[]> {
   const { dataDir, dataLogDir, dataDirAutocreate: createFolders } = config;
-  await checkDataFolders({ dataDir, dataLogDir, createFolders });
+  const keys = readServerKeys(config.diskEncryption);
+  await checkDataFolders({ dataDir, dataLogDir, createFolders, keys });
   const tls = new ServerTls(config, clock, nullLogger);
   await openKerberos(config.auth, clock, tls.log);
   const { admin, metrics } = config;

@@ -84,6 +84,7 @@ function readGauges(parts: ServerParts): ServerGauges {
     isDiskStalled: replica.diskCondition.syncingForMs >= config.diskStallLimitMs,
     logPendingBytes: storage.pendingBytes,
     isQuarantined: storage.isQuarantined,
+    filesByKey: storage.filesByKey,
     quarantineCount: storage.quarantineCount,
   };
 }

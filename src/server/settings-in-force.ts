@@ -32,6 +32,7 @@ export class SettingsInForce {
   readonly #settings: Map<string, string>;
   #awaitingRestart: readonly string[] = [];
   #digest: string | null;
+  #rereadKeys: () => void = () => undefined;
 
   /** @param read - reads the configuration again, or throws a ConfigError. */
   constructor(config: ServerConfig, read: () => ServerConfig, logger: Logger, tls?: ServerTls) {
@@ -53,6 +54,11 @@ export class SettingsInForce {
     return this.#digest;
   }
 
+  /** Sets what rereads the keys of the disk at each reload. It may throw a ConfigError. */
+  attachKeys(reread: () => void): void {
+    this.#rereadKeys = reread;
+  }
+
   /**
    * Reads the files again and applies the changed settings.
    *
@@ -61,7 +67,8 @@ export class SettingsInForce {
   reload(): Reloaded {
     const next = this.#read();
     const changed = this.#changedKeys(next);
-    // This comes first, because it opens files and may fail.
+    // These two come first, because they open files and may fail.
+    this.#rereadKeys();
     if (changed.some((name) => findConfigKey(name)?.live === "quorumTls")) this.#tls?.apply(next);
     const applied: string[] = [];
     const awaitingRestart = this.#changesMembers(next) ? ["server.*"] : [];

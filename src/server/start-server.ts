@@ -8,7 +8,7 @@ import type { LookupFunction } from "node:net";
 import { resolve } from "node:path";
 import type { Clock } from "../base/index.ts";
 import type { Logger } from "../observe/index.ts";
-import { Folder, Storage, nodeFiles } from "../storage/index.ts";
+import { Folder, Storage, nodeFiles, readServerKeys } from "../storage/index.ts";
 import {
   AdminCommands,
   AdminServer,
@@ -49,6 +49,7 @@ import { warnOfKeptTtlNodes } from "./requests/ttl-node-warnings.ts";
 import { RequestProcessor } from "./requests/request-processor.ts";
 import { PeerGate } from "./peers/peer-gate.ts";
 import { PeerOddities } from "./peers/peer-oddities.ts";
+import { rereadDiskKeys } from "./reread-disk-keys.ts";
 import { SettingsInForce } from "./settings-in-force.ts";
 import type { Reloaded } from "./settings-in-force.ts";
 import { settleVolume } from "./replica/volume.ts";
@@ -148,12 +149,14 @@ async function openAndStart(context: StartContext): Promise<RunningServer> {
     preAllocBytes: config.preAllocSizeKb * 1024,
     snapRetainCount: config.autopurgeSnapRetainCount,
     snapshotCompression: config.snapshotCompression,
+    keys: readServerKeys(config.diskEncryption),
     trustEmpty: config.snapshotTrustEmpty,
     createFolders: config.dataDirAutocreate,
     forceSync: config.forceSync,
     txnLogSizeLimitBytes: Math.max(0, config.txnLogSizeLimitKb) * 1024,
     fsyncWarningThresholdMs: config.fsyncWarningThresholdMs,
   });
+  context.facts.settings.attachKeys(() => rereadDiskKeys(storage, config));
   context.readiness.add(quarantineCheck(storage));
   const { auditFile: file } = config;
   const audit = file === null ? undefined : openAuditTrail({ file, clock: context.clock, logger });

@@ -17,6 +17,7 @@ import type { ConfigKey } from "./config-key.ts";
 import { LIMIT_KEYS } from "./config-keys-limits.ts";
 import { OBSERVER_KEYS } from "./config-keys-observers.ts";
 import { FOREIGN_KEYS, JVM_KEYS } from "./config-keys-foreign.ts";
+import { ENCRYPTION_KEYS } from "./config-keys-encryption.ts";
 import { DISK_KEYS } from "./config-keys-disk.ts";
 import { QUORUM_KEYS } from "./config-keys-server.ts";
 import { PORT_TLS_KEYS } from "./config-keys-tls.ts";
@@ -25,7 +26,7 @@ import { PORT_TLS_KEYS } from "./config-keys-tls.ts";
 export const CONFIG_SECTIONS: readonly { title: string; keys: readonly ConfigKey[] }[] = [
   { title: "Clients", keys: CLIENT_KEYS },
   { title: "Throttles and limits", keys: LIMIT_KEYS },
-  { title: "Disk", keys: DISK_KEYS },
+  { title: "Disk", keys: [...DISK_KEYS, ...ENCRYPTION_KEYS] },
   { title: "Quorum", keys: QUORUM_KEYS },
   { title: "Observers", keys: OBSERVER_KEYS },
   { title: "Authentication, access and encryption", keys: SECURITY_KEYS },

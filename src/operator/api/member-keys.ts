@@ -65,6 +65,11 @@ const DOORS: readonly Door[] = [
       value.split(",").some((scheme) => scheme.trim() === "digest"),
   },
   {
+    key: "ensemble.encryption.keyFile",
+    expected: "not to be set, because the operator recovers and restores members without keys",
+    isOpen: () => false,
+  },
+  {
     key: "admin.commandURL",
     expected: "/commands, because the operator asks members there",
     isOpen: (value) => value === "/commands",

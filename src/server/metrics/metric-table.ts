@@ -265,6 +265,13 @@ const ownRows: readonly MetricRow[] = [
     "Damaged histories that were moved aside and are still on the disk",
     (at) => at.gauges.quarantineCount,
   ),
+  {
+    type: "gauge",
+    name: "ensemble_encryption_files",
+    help: "Logs and snapshots by the id of their key, or none; only with a key file",
+    label: "key",
+    readAll: (at: Reading) => at.gauges.filesByKey,
+  },
   gauge(
     "ensemble_log_pending_bytes",
     "Bytes of transactions that wait for the disk",

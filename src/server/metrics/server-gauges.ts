@@ -64,6 +64,8 @@ export interface ServerGauges {
   readonly isQuarantined: boolean;
   /** Damaged histories that were moved aside and are still on the disk. */
   readonly quarantineCount: number;
+  /** Logs and snapshots by the id of their key; empty without a key file. */
+  readonly filesByKey: ReadonlyMap<string, number>;
   /** Bytes that were appended to the log and are not synced yet. */
   readonly logPendingBytes: number;
 }

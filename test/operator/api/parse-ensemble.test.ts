@@ -216,6 +216,7 @@ describe("parseEnsemble()", () => {
       { "enforce.auth.schemes": "sasl,x509", "zookeeper.enforce.auth.enabled": true },
       "a list with digest, because the operator authenticates",
     ],
+    [{ "ensemble.encryption.keyFile": "/keys" }, "not to be set, because the operator recovers"],
     [{ "admin.commandURL": "/admin" }, "/commands, because the operator asks members there"],
   ])("rejects settings that would lock the operator out of members: %j", (config, expected) => {
     const [[key, value] = []] = Object.entries(config);

@@ -42,6 +42,7 @@ function reading(gauges: Partial<Reading["gauges"]> = {}): Reading {
       isDiskFull: false,
       isDiskStalled: false,
       isQuarantined: false,
+      filesByKey: new Map(),
       quarantineCount: 0,
       ...gauges,
     },
