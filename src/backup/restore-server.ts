@@ -8,8 +8,8 @@ import { errnoOf } from "../base/index.ts";
 import { FileError } from "../files/index.ts";
 import { nullLogger } from "../observe/index.ts";
 import type { Logger } from "../observe/index.ts";
-import { VERSION_FOLDER, verifyFolders } from "../storage/index.ts";
-import type { VerifiedState } from "../storage/index.ts";
+import { VERSION_FOLDER, isMissingKey, noKeys, verifyFolders } from "../storage/index.ts";
+import type { DiskKeys, VerifiedState } from "../storage/index.ts";
 import { formatHex, zxidEpoch } from "../wire/index.ts";
 import { BackupError } from "./backup-error.ts";
 import { BoundedRecovery } from "./bounded-recovery.ts";
@@ -28,6 +28,8 @@ export interface RestoreServerOptions {
   readonly dataDir: string;
   readonly nowMs: number;
   readonly logger: Logger;
+  /** The keys of both servers. @default none */
+  readonly keys?: DiskKeys;
 }
 
 /**
@@ -58,16 +60,16 @@ export async function restoreServer(options: RestoreServerOptions): Promise<Rest
   const epochs = [zxidEpoch(state.lastZxid), state.acceptedEpoch ?? 0, state.currentEpoch ?? 0];
   const passed = Math.max(0, Math.floor((nowMs - changedMs) / EPOCH_MS));
   settleTree(tree, Math.max(...epochs) + EPOCHS_SKIPPED + passed, counters, timeMs);
-  await writeFolder(tree, dataDir, logger);
+  await writeFolder(tree, dataDir, logger, options.keys);
   return { zxid, timeMs, nodeCount };
 }
 
 /** Tries the snapshots, newest first, until one leads to the moment. */
 async function recoverMoment(
-  { source, logSource, target, logger }: RestoreServerOptions,
+  { source, logSource, target, logger, keys = noKeys }: RestoreServerOptions,
   changedMs: number,
 ): Promise<{ readonly recovery: BoundedRecovery; readonly state: VerifiedState }> {
-  const folders = { dataDir: source, dataLogDir: logSource };
+  const folders = { dataDir: source, dataLogDir: logSource, keys };
   let recovery = new BoundedRecovery(target);
   let state = await verifyFolders({ ...folders, logger }, recovery);
   while (recovery.snapshotZxid !== null && !recovery.isExact(changedMs)) {
@@ -77,7 +79,7 @@ async function recoverMoment(
       const snapshotZxidMax = oldest - 1n;
       state = await verifyFolders({ ...folders, logger: nullLogger, snapshotZxidMax }, recovery);
     } catch (error) {
-      if (recovery.snapshotZxid !== null) throw error;
+      if (recovery.snapshotZxid !== null || isMissingKey(error)) throw error;
     }
     if (recovery.snapshotZxid === null) throw beginsLater(source, oldest);
   }

@@ -1,5 +1,6 @@
 /** Restores a moment of an archive into the folder of a new server. */
 import type { Logger } from "../observe/index.ts";
+import type { DiskKeys } from "../storage/index.ts";
 import { zxidEpoch } from "../wire/index.ts";
 import { lastArchived, openArchive } from "./archive.ts";
 import { restoredName } from "./object-names-format.ts";
@@ -16,6 +17,8 @@ export interface RestoreOptions {
   readonly target: Target;
   readonly dataDir: string;
   readonly logger: Logger;
+  /** The keys of the new server. @default none */
+  readonly keys?: DiskKeys;
   /** The last transaction of the ensemble that the data replaces, if the archive lacks some. */
   readonly lastZxid?: bigint;
 }
@@ -50,7 +53,7 @@ export async function restore(options: RestoreOptions): Promise<Restored> {
   const lastEpoch = Math.max(zxidEpoch(end), zxidEpoch(lastZxid));
   const epoch = await takeEpoch(store, ensemble, lastEpoch + EPOCHS_SKIPPED);
   settleTree(tree, epoch, counters, timeMs);
-  await writeFolder(tree, dataDir, logger);
+  await writeFolder(tree, dataDir, logger, options.keys);
   return { zxid, timeMs, nodeCount };
 }
 

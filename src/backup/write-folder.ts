@@ -8,7 +8,8 @@ import path from "node:path";
 import { errnoOf } from "../base/index.ts";
 import { FileError } from "../files/index.ts";
 import type { Logger } from "../observe/index.ts";
-import { Storage, VERSION_FOLDER } from "../storage/index.ts";
+import { Storage, VERSION_FOLDER, noKeys } from "../storage/index.ts";
+import type { DiskKeys } from "../storage/index.ts";
 import { DIGEST_VERSION, TreeRecovery } from "../tree/index.ts";
 import type { DataTree } from "../tree/index.ts";
 import { encodeSnapshotBody, zxidEpoch } from "../wire/index.ts";
@@ -30,12 +31,17 @@ export async function refuseData(dataDir: string): Promise<void> {
 }
 
 /** @throws BackupError, FileError or StorageError; nothing is left behind. */
-export async function writeFolder(tree: DataTree, dataDir: string, logger: Logger): Promise<void> {
+export async function writeFolder(
+  tree: DataTree,
+  dataDir: string,
+  logger: Logger,
+  keys = noKeys,
+): Promise<void> {
   await refuseData(dataDir);
   const aside = path.join(dataDir, `.restoring-${randomUUID()}`);
   try {
     await mkdir(aside, { recursive: true });
-    await writeData(tree, aside, logger);
+    await writeData(tree, aside, logger, keys);
     // Replaces the empty folder that may exist.
     await rename(path.join(aside, VERSION_FOLDER), path.join(dataDir, VERSION_FOLDER));
     const handle = await open(dataDir, "r");
@@ -49,11 +55,17 @@ export async function writeFolder(tree: DataTree, dataDir: string, logger: Logge
   }
 }
 
-async function writeData(tree: DataTree, dataDir: string, logger: Logger): Promise<void> {
+async function writeData(
+  tree: DataTree,
+  dataDir: string,
+  logger: Logger,
+  keys: DiskKeys,
+): Promise<void> {
   const storage = await Storage.open({
     dataDir,
     dataLogDir: dataDir,
     logger,
+    keys,
     preAllocBytes: 0,
     snapRetainCount: 1,
     trustEmpty: false,

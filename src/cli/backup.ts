@@ -183,6 +183,7 @@ function registerRestore(program: Command, deps: BackupDeps): void {
     .argument("<archive>", `${ARCHIVE}; or the dataDir of a server`)
     .argument("<dataDir>", "dataDir of the new server, as in zoo.cfg; without data")
     .option("--data-log-dir <folder>", "dataLogDir of the server whose files are the source")
+    .option("--key-file <file>", "keys that read a server's files, and encrypt the new folder")
     .option(...PROGRESS);
   addMomentOptions(restore).action(
     async (archive: string, dataDir: string, flags: RestoreFlags) => {

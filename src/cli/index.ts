@@ -1,5 +1,6 @@
 /** Public API of `cli/`: functions that add the commands to a program. */
 export { registerBackup } from "./backup.ts";
+export { registerDecrypt } from "./decrypt.ts";
 export { registerInspect } from "./inspect.ts";
 export { registerMember } from "./member.ts";
 export { registerOperator } from "./operator.ts";

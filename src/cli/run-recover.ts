@@ -9,7 +9,8 @@ import { resolve } from "node:path";
 import { writeAtomically } from "../files/index.ts";
 import { TreeRecovery } from "../tree/index.ts";
 import type { ServerConfig } from "../config/index.ts";
-import { Storage, verifyFolders } from "../storage/index.ts";
+import { Storage, readServerKeys, verifyFolders } from "../storage/index.ts";
+import type { DiskKeys } from "../storage/index.ts";
 import type { Logger } from "../observe/index.ts";
 import { formatHex, zxidEpoch } from "../wire/index.ts";
 import { loadMeantConfig } from "./did-you-mean.ts";
@@ -39,9 +40,10 @@ export async function runRecover(
   }
   // The storage stays open to the end, so that nobody can start the server in the meantime.
   const logger = printingLogger(print);
-  const storage = await Storage.open(storageOptions(config, logger));
+  const keys = readServerKeys(config.diskEncryption);
+  const storage = await Storage.open({ ...storageOptions(config, logger), keys });
   try {
-    const survivor = await examine(storage, config, config.myId, { print, logger });
+    const survivor = await examine(storage, config, config.myId, { print, logger, keys });
     printLosses(survivor, print);
     if (!isAccepted) {
       throw new RecoverError(
@@ -61,6 +63,12 @@ function storageOptions(config: ServerConfig, logger: Logger) {
   return { dataDir, dataLogDir, logger, createFolders: false, ...unused };
 }
 
+interface Examiner {
+  readonly print: (line: string) => void;
+  readonly logger: Logger;
+  readonly keys: DiskKeys;
+}
+
 /**
  * Prints and returns the survivor's state.
  *
@@ -70,11 +78,11 @@ async function examine(
   storage: Storage,
   config: ServerConfig,
   sid: bigint,
-  { print, logger }: { readonly print: (line: string) => void; readonly logger: Logger },
+  { print, logger, keys }: Examiner,
 ): Promise<Survivor> {
   const target = new TreeRecovery();
   const { dataDir, dataLogDir, servers, configVersion } = config;
-  const found = await verifyFolders({ dataDir, dataLogDir, logger }, target);
+  const found = await verifyFolders({ dataDir, dataLogDir, logger, keys }, target);
   const volume = await storage.readVolume();
   const isEmpty = found.snapshotZxid < 0n && found.lastZxid === 0n;
   if (isEmpty || volume?.isIncomplete === true) {

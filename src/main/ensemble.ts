@@ -12,6 +12,7 @@ import { inspect } from "node:util";
 import { Command } from "commander";
 import {
   registerBackup,
+  registerDecrypt,
   registerInspect,
   registerMember,
   registerOperator,
@@ -107,6 +108,7 @@ async function main(): Promise<void> {
   const { stdin, stdout, stderr, env } = process;
   registerSubtree(program, { clock: systemClock, stdin, stdout, stderr, env });
   registerInspect(program, { print });
+  registerDecrypt(program, { print });
   program
     .command("version")
     .description("print the version")

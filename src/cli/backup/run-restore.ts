@@ -7,6 +7,7 @@ import {
   restoreServer,
 } from "../../backup/index.ts";
 import type { Restored, StoreKeys, Target } from "../../backup/index.ts";
+import { readKeyFile } from "../../storage/index.ts";
 import { printingLogger } from "../printing-logger.ts";
 import type { BackupDeps } from "./backup-deps.ts";
 import { chooseEnsemble } from "./choose-ensemble.ts";
@@ -21,6 +22,7 @@ export interface RestoreFlags extends StoreKeys, ProgressFlags {
   readonly ensemble?: string;
   /** Only for a server's own files. */
   readonly dataLogDir?: string;
+  readonly keyFile?: string;
 }
 
 export async function runRestore(
@@ -31,17 +33,18 @@ export async function runRestore(
 ): Promise<void> {
   const { print, clock } = deps;
   const target = readTarget(flags);
+  const keys = readKeyFile(flags.keyFile);
   if (await isServerFolder(archive)) {
     const logSource = flags.dataLogDir ?? archive;
     const logger = printingLogger(print);
     const options = { source: archive, logSource, target, dataDir, nowMs: clock.wallMs(), logger };
-    report(archive, dataDir, await restoreServer(options), print);
+    report(archive, dataDir, await restoreServer({ ...options, keys }), print);
     return;
   }
   await withProgress(await openStore(archive, flags), flags, deps, async (store, printApart) => {
     const ensemble = await chooseEnsemble(store, flags.ensemble);
     const logger = printingLogger(printApart);
-    const done = await restore({ store, ensemble, target, dataDir, logger });
+    const done = await restore({ store, ensemble, target, dataDir, logger, keys });
     report(ensemble, dataDir, done, printApart);
   });
 }

@@ -1,0 +1,127 @@
+/**
+ * Runs `ensemble decrypt`. The source stays as it is. The copy is complete before it gets its name,
+ * so that no server can start on a part of a history.
+ */
+import { existsSync } from "node:fs";
+import { chmod, mkdir, mkdtemp, rename, rm, stat } from "node:fs/promises";
+import path from "node:path";
+import { FileError, createFolder } from "../files/index.ts";
+import {
+  Folder,
+  StorageError,
+  VERSION_FOLDER,
+  decryptFile,
+  isHistoryFile,
+  nodeFiles,
+  readFileContent,
+  readKeyFile,
+  verifyFolders,
+} from "../storage/index.ts";
+import type { DiskKeys } from "../storage/index.ts";
+import { TreeRecovery } from "../tree/index.ts";
+import { formatHex } from "../wire/index.ts";
+import { InspectError } from "./inspect/inspect-error.ts";
+import { refuseWithoutData } from "./inspect/verify.ts";
+import { printingLogger } from "./printing-logger.ts";
+
+export interface DecryptFlags {
+  readonly keyFile: string;
+  readonly dataLogDir?: string;
+}
+
+interface Source {
+  readonly dataDir: string;
+  readonly dataLogDir: string;
+  readonly keys: DiskKeys;
+}
+
+type Print = (line: string) => void;
+
+/** The files that a server reads besides those of its history. */
+const SMALL_FILES = new Set(["acceptedEpoch", "activeConfig", "quarantined", "volume.json"]);
+
+/** @throws InspectError, FileError or StorageError; no file is left in the target then. */
+export async function runDecrypt(
+  source: string,
+  target: string,
+  flags: DecryptFlags,
+  print: Print,
+): Promise<void> {
+  const keys = readKeyFile(flags.keyFile);
+  const found = await stat(source).catch((error: unknown) => {
+    throw FileError.from(error, "read", source);
+  });
+  if (found.isDirectory()) {
+    const dataDir = path.resolve(source);
+    const dataLogDir = path.resolve(flags.dataLogDir ?? source);
+    await whileLocked(new Set([dataDir, dataLogDir]), () =>
+      decryptFolders({ dataDir, dataLogDir, keys }, path.join(target, VERSION_FOLDER), print),
+    );
+    return;
+  }
+  if ((await readFileContent(source)) === null) {
+    throw new InspectError("usage", `Cannot decrypt '${source}': expected a log or a snapshot`);
+  }
+  await writeAside(target, async (aside) => {
+    await decryptFile(source, aside, keys);
+    await chmod(aside, 0o600);
+  });
+  print(`Wrote '${target}'`);
+}
+
+/** Keeps servers out, because the copy would lack what they acknowledge meanwhile. */
+async function whileLocked(folders: Iterable<string>, use: () => Promise<void>): Promise<void> {
+  const locks = [];
+  try {
+    for (const folder of folders) {
+      refuseWithoutData(folder);
+      locks.push(await nodeFiles.lock(folder));
+    }
+    await use();
+  } finally {
+    for (const lock of locks) await lock.release();
+  }
+}
+
+async function decryptFolders(source: Source, target: string, print: Print): Promise<void> {
+  const { dataDir, dataLogDir, keys } = source;
+  const logger = printingLogger(print);
+  const { lastZxid } = await verifyFolders({ ...source, logger }, new TreeRecovery());
+  const files: string[] = [];
+  for (const each of new Set([dataDir, dataLogDir])) {
+    const folder = new Folder(nodeFiles, path.join(each, VERSION_FOLDER));
+    for (const name of await folder.names()) {
+      const isRead = SMALL_FILES.has(name) || (isHistoryFile(name) && !name.startsWith("damaged-"));
+      if (isRead) files.push(folder.fileOf(name));
+      else print(`Left out '${folder.fileOf(name)}': no server reads it`);
+    }
+  }
+  await writeAside(target, async (aside) => {
+    await mkdir(aside, { mode: 0o700 });
+    for (const file of files) await decryptFile(file, path.join(aside, path.basename(file)), keys);
+    await new Folder(nodeFiles, aside).sync();
+  });
+  print(`Wrote ${files.length} files to '${target}', up to transaction ${formatHex(lastZxid)}`);
+  if (files.some((file) => path.basename(file).startsWith("log."))) return;
+  print("There is no log among them. If the server has a dataLogDir, repeat with --data-log-dir");
+}
+
+/** Lets `write` create a file or folder in a private place, and then renames it to `target`. */
+async function writeAside(target: string, write: (aside: string) => Promise<void>): Promise<void> {
+  if (existsSync(target)) {
+    throw new InspectError("usage", `'${target}' exists: move it away, or choose another target`);
+  }
+  const parent = path.dirname(path.resolve(target));
+  createFolder(parent);
+  const hidden = await mkdtemp(path.join(parent, ".decrypting-"));
+  try {
+    const aside = path.join(hidden, "plain");
+    await write(aside);
+    await rename(aside, target);
+    await new Folder(nodeFiles, parent).sync();
+  } catch (error) {
+    throw StorageError.from(error, "write", target);
+  } finally {
+    await rm(hidden, { recursive: true, force: true });
+  }
+}

@@ -1,0 +1,37 @@
+/** Apache ZooKeeper continues with what `ensemble decrypt` makes of encrypted files. */
+import { renameSync } from "node:fs";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { runDecrypt } from "../../src/cli/run-decrypt.ts";
+import { listNeededKeys } from "../../src/storage/index.ts";
+import { idOf, writeKeys } from "../support/disk-keys.ts";
+import { connect } from "../support/strict-client.ts";
+import { temporaryFolder } from "../support/temporary-folder.ts";
+import { installApacheZooKeeper } from "./support/apache-zookeeper.ts";
+import { describeWithPeers } from "./support/real-peers.ts";
+import { ServerGroup } from "./support/server-group.ts";
+import { dumpTree, superUser } from "./support/tree-dump.ts";
+
+await describeWithPeers("Decrypted files", [() => installApacheZooKeeper("3.9")], () => {
+  test("of a killed server give ZooKeeper the same tree", async () => {
+    const keyFile = writeKeys(join(temporaryFolder(), "keys"), 1);
+    const config = { ...superUser.config, snapCount: 60, "ensemble.encryption.keyFile": keyFile };
+    const group = await ServerGroup.layOut(1, config);
+    onTestFinished(() => group.remove());
+    const address = group.addressOf(1);
+    await group.start("ensemble");
+    const client = await connect(address);
+    await client.create("/big", Buffer.alloc(300_000, "big "));
+    for (let index = 0; index < 100; index++) await client.create(`/node-${index}`, "été");
+    await client.close();
+    const expected = await dumpTree(address);
+    await group.kill();
+    const { dataFolder } = group.member(1);
+    const needed = await listNeededKeys([dataFolder]);
+    expect(new Set(needed.map(({ keyId }) => keyId))).toEqual(new Set([idOf(1)]));
+    renameSync(dataFolder, `${dataFolder}-encrypted`);
+    await runDecrypt(`${dataFolder}-encrypted`, dataFolder, { keyFile }, () => undefined);
+    await group.start("apache");
+    expect(await dumpTree(address)).toEqual(expected);
+  });
+});
