@@ -60,7 +60,7 @@ export function parseServerConfig(
   warnOfDangers(values, warnings);
   const times = readTimes(values);
   const membership = readMembership({ file, values, serverLines, dataDir, readFile, warnings });
-  const quorumTls = readQuorumTls(values, membership.replicated, warnings);
+  const quorumTls = readQuorumTls(values, { ...source, ...membership }, warnings);
   const [refusal] = quorumRefusals;
   if (refusal !== undefined && membership.replicated) throw refusal;
   warnOfSilence(values, membership.clientPort, warnings);

@@ -2,7 +2,6 @@
  * TLS settings for the connections between servers: `sslQuorum`, `portUnification` and
  * `ssl.quorum.*`. Nothing here opens a store.
  */
-import type { ConfigError } from "./config-error.ts";
 import { ConfigValues } from "./config-values.ts";
 import type { QuorumTlsSettings } from "./port-tls.ts";
 import { parseProperties } from "./properties.ts";
@@ -16,7 +15,7 @@ import { readPortTls } from "./tls-settings.ts";
  */
 export function readQuorumTls(
   values: ConfigValues,
-  isReplicated: boolean,
+  { replicated, isOwnFile }: { readonly replicated: boolean; readonly isOwnFile?: boolean },
   warnings: string[],
 ): QuorumTlsSettings | null {
   const warn = (key: string, what: string): void => {
@@ -24,13 +23,17 @@ export function readQuorumTls(
   };
   const key = ["sslQuorum", "portUnification"].find((name) => values.boolean(name));
   if (key === undefined) return null;
-  if (!isReplicated) {
+  if (!replicated) {
     warn(key, "has no effect on a server alone");
     return null;
   }
   // ZooKeeper starts with such a file, and works until a server connects with TLS.
   if (key === "portUnification" && values.text("ssl.quorum.keyStore.location") === null) {
     warn(key, "has no effect without ssl.quorum.keyStore.location");
+    return null;
+  }
+  if (key === "portUnification" && isOwnFile === true) {
+    warn(key, "has no effect, because the members of an Ensemble have no certificates");
     return null;
   }
   const settings = readSettings(values);
@@ -50,15 +53,13 @@ export function readQuorumTls(
  */
 export function parseQuorumTls(text: string, file: string): QuorumTlsSettings {
   const values = new ConfigValues(file);
-  const quorumRefusals: ConfigError[] = [];
   const lines = parseProperties(text, file).filter(({ key }) => key.includes("ssl.quorum."));
-  sortEntries(lines, {}, { values, serverLines: [], quorumRefusals, warnings: [] });
-  const [refusal] = quorumRefusals;
-  if (refusal !== undefined) throw refusal;
+  sortEntries(lines, {}, { values, serverLines: [], quorumRefusals: [], warnings: [] });
   return readSettings(values);
 }
 
 function readSettings(values: ConfigValues): QuorumTlsSettings {
+  refuseJavaChecks(values);
   const tls = readPortTls(values, "ssl.quorum");
   // Without one, Node would trust the public authorities.
   if (tls.trustStore === null) {
@@ -73,6 +74,16 @@ function readSettings(values: ConfigValues): QuorumTlsSettings {
     checksAccepted: checksDialled && values.boolean("ssl.quorum.clientHostnameVerification"),
     guests: readGuests(values),
   };
+}
+
+/** Refuses checks of certificates that the server would leave out. */
+function refuseJavaChecks(values: ConfigValues): void {
+  for (const key of ["ssl.quorum.crl", "ssl.quorum.ocsp"]) {
+    if (values.text(key)?.toLowerCase() !== "true") continue;
+    throw values.error(key, "false; use ensemble.ssl.quorum.crlFile");
+  }
+  const key = "ssl.quorum.context.supplier.class";
+  if (values.text(key) !== null) throw values.error(key, "no Java class; name the stores instead");
 }
 
 function readGuests(values: ConfigValues): string[] {

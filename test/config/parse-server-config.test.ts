@@ -240,9 +240,11 @@ describe("parseServerConfig() of a standalone server", () => {
   });
 
   test("accepts an otherwise refused key when its value has no effect", () => {
-    expect(parse(`${STANDALONE}ssl.quorum.ocsp=false\nelectionAlg=3`).warnings).toEqual([NO_PURGE]);
-    expect(parse(`${STANDALONE}ssl.quorum.ocsp=true`).warnings).toContainEqual(
-      expect.stringMatching(/ocsp: has no effect on a server alone$/u),
+    expect(parse(`${STANDALONE}quorum.auth.enableSasl=false\nelectionAlg=3`).warnings).toEqual([
+      NO_PURGE,
+    ]);
+    expect(parse(`${STANDALONE}quorum.auth.enableSasl=true`).warnings).toContainEqual(
+      expect.stringMatching(/enableSasl: has no effect on a server alone$/u),
     );
   });
 });

@@ -32,10 +32,18 @@ test.each([
 test.each([
   ["sslQuorum: has no effect on a server alone", "sslQuorum=true"],
   ["portUnification: has no effect without", `${QUORUM}portUnification=true`],
+  ["ocsp: has no effect", `${QUORUM}ssl.quorum.ocsp=true`],
   ["anybody may connect", `${TLS}ssl.quorum.clientAuth=want`],
   ["any trusted certificate", `${TLS}ssl.quorum.clientHostnameVerification=false`],
 ])("a file gets the warning '%s'", (message, lines) => {
   expect(parse(lines).warnings).toContainEqual(expect.stringContaining(message));
+});
+
+test("portUnification has no effect on the members of an Ensemble", () => {
+  const text = `dataDir=/d\nclientPort=9\n${QUORUM}${KEY}portUnification=true`;
+  expect(
+    parseServerConfig(text, "zoo.cfg", () => "1", { isOwnFile: true }).live.quorumTls,
+  ).toBeNull();
 });
 
 test("metrics with HTTPS have no plain port unless it is set", () => {
@@ -55,7 +63,6 @@ test("passwords of stores are not shown", () => {
 
 test.each([
   "sslQuorum",
-  "portUnification",
   "zookeeper.admin.forceHttps",
   "admin.needClientAuth",
   "admin.portUnification",

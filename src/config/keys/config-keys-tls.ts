@@ -2,7 +2,7 @@
  * Keys about TLS between servers, HTTPS and revocation lists, a part of the table in
  * `config-keys.ts`. `config-key.ts` explains the columns.
  */
-import { fromLine, noEffect, refused, refusedIfOn } from "./config-key.ts";
+import { fromLine, noEffect, refused } from "./config-key.ts";
 import type { ConfigKey } from "./config-key.ts";
 
 /** Creates the row of a used key. It is a boolean if its default is one, and otherwise a text. */
@@ -24,6 +24,7 @@ function storeRows(prefix: string): ConfigKey[] {
   ]);
 }
 
+const ONLY_WITHOUT_TLS = "it needs Java; with TLS between servers it must be off";
 const SUITES = "The cipher suites by their standard names, separated by commas.";
 const VERSIONS = "The versions of TLS, separated by commas.";
 
@@ -67,13 +68,9 @@ const UNUSED_QUORUM_KEYS: readonly ConfigKey[] = [
     "Compares certificates with names from the DNS.",
     "certificates are compared with the hosts of server.N",
   ),
-  ...[
-    refused("ssl.quorum.context.supplier.class", "Makes the TLS context.", "it is a Java class", [
-      "",
-    ]),
-    refusedIfOn("ssl.quorum.crl", "Fetches revocation lists.", "use ensemble.ssl.quorum.crlFile"),
-    refusedIfOn("ssl.quorum.ocsp", "Asks whether certificates are revoked.", "Node cannot ask"),
-  ].map((key) => ({ ...key, isAboutPeers: true })),
+  noEffect("ssl.quorum.context.supplier.class", "Makes the TLS context.", ONLY_WITHOUT_TLS),
+  noEffect("ssl.quorum.crl", "Fetches revocation lists.", ONLY_WITHOUT_TLS),
+  noEffect("ssl.quorum.ocsp", "Asks whether certificates are revoked.", ONLY_WITHOUT_TLS),
   noEffect("ssl.quorum.*", "Other details of TLS in Java.", "the server uses OpenSSL"),
 ];
 

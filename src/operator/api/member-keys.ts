@@ -77,11 +77,6 @@ const DOORS: readonly Door[] = [
   ...["sslQuorum", "admin.forceHttps", "admin.needClientAuth", "admin.portUnification"].map(
     (key): Door => ({ key, expected: `false, ${NO_STORES}`, isOpen: (value) => !isYes(value) }),
   ),
-  {
-    key: "portUnification",
-    expected: `false, ${NO_STORES}`,
-    isOpen: (value, config) => !isYes(value) || !("ssl.quorum.keyStore.location" in config),
-  },
 ];
 
 /** Returns the problems of settings for the operator, by key: sentences that begin with the key. */
