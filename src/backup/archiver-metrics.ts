@@ -1,22 +1,13 @@
 /** The metrics of an archiver for Prometheus. `docs/metrics.md` explains them. */
-import { Counter, Gauge, Registry, collectDefaultMetrics } from "prom-client";
+import { Counter, Registry, collectDefaultMetrics } from "prom-client";
+import { addGauge } from "./add-gauge.ts";
 import type { ArchiverStatus } from "./archiver-status.ts";
 
 /** Creates a registry that reads the status on each request. */
 export function createArchiverRegistry(status: ArchiverStatus): Registry {
   const registry = new Registry();
   const gauge = (name: string, help: string, read: () => number | null): void => {
-    new Gauge({
-      name: `ensemble_backup_${name}`,
-      help,
-      registers: [registry],
-      collect() {
-        const value = read();
-        // An unknown value is left out, because 0 would be wrong.
-        if (value === null) this.remove();
-        else this.set(value);
-      },
-    });
+    addGauge(registry, `ensemble_backup_${name}`, help, read);
   };
   const seconds = (timeMs: number | null | undefined): number | null =>
     timeMs === null || timeMs === undefined ? null : timeMs / 1000;

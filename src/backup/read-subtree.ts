@@ -222,7 +222,7 @@ function isSame(left: Stat, right: Stat): boolean {
 }
 
 /** Whether the server has hidden the password's hash, as it does from all but administrators. */
-function isHidden({ id }: Acl): boolean {
+export function isHidden({ id }: Acl): boolean {
   return id.scheme === "digest" && id.id.endsWith(":x");
 }
 

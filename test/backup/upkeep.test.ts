@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { beforeEach, describe, expect, test } from "vitest";
 import { createArchiverRegistry } from "../../src/backup/archiver-metrics.ts";
-import { ArchiverServer } from "../../src/backup/archiver-server.ts";
+import { StatusServer } from "../../src/backup/status-server.ts";
 import { ArchiverStatus } from "../../src/backup/archiver-status.ts";
 import type { ArchiverReport } from "../../src/backup/archiver-status.ts";
 import type { ArchiverEvent } from "../../src/backup/archiver.ts";
@@ -158,7 +158,7 @@ test("docs/metrics.md has all metrics of an archiver, and no others", async () =
 });
 
 test("the server reports probes, metrics and the status", async () => {
-  const server = new ArchiverServer(status);
+  const server = new StatusServer(status, createArchiverRegistry(status));
   const port = await server.listen(0);
   const get = (path: string): Promise<Response> => fetch(`http://127.0.0.1:${port}${path}`);
   expect((await get("/healthz")).status).toBe(200);

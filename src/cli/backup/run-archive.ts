@@ -1,11 +1,12 @@
 /** `ensemble backup create` and `ensemble backup archive`. */
 import { writeFile } from "node:fs/promises";
 import {
-  ArchiverServer,
   ArchiverStatus,
   BackupError,
   Schedule,
+  StatusServer,
   Upkeep,
+  createArchiverRegistry,
   createBase,
   drillApart,
   findMembers,
@@ -98,7 +99,8 @@ export async function runArchive(
     status,
     onEvent,
   );
-  const server = healthPort === undefined ? null : new ArchiverServer(status);
+  const server =
+    healthPort === undefined ? null : new StatusServer(status, createArchiverRegistry(status));
   const port = await server?.listen(readPort("--health-port", healthPort ?? ""));
   if (port !== undefined) print(`Status: http://127.0.0.1:${port}/status`);
   const stop = new AbortController();

@@ -1,12 +1,17 @@
-/** Serves the status of an archiver over HTTP: probes, metrics and a report. */
+/** Serves the status of an archiver or a mirror over HTTP: probes, metrics and a report. */
 import { once } from "node:events";
 import { createServer } from "node:http";
 import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import type { Registry } from "prom-client";
-import { createArchiverRegistry } from "./archiver-metrics.ts";
-import type { ArchiverStatus } from "./archiver-status.ts";
 import { BackupError } from "./backup-error.ts";
+
+/** What the pages show. */
+export interface ServedStatus {
+  /** Returns the reasons why the process is not ready. */
+  findProblems(): readonly string[];
+  report(): unknown;
+}
 
 interface Page {
   readonly code: number;
@@ -18,22 +23,22 @@ interface Page {
 const REQUEST_MS_MAX = 10_000;
 const TEXT = "text/plain; charset=utf-8";
 
-export class ArchiverServer {
-  readonly #status: ArchiverStatus;
+export class StatusServer {
+  readonly #status: ServedStatus;
   readonly #registry: Registry;
   readonly #server: Server;
 
-  constructor(status: ArchiverStatus) {
+  constructor(status: ServedStatus, registry: Registry) {
     this.#status = status;
-    this.#registry = createArchiverRegistry(status);
+    this.#registry = registry;
     this.#server = createServer({ requestTimeout: REQUEST_MS_MAX }, (request, response) => {
       void this.#serve(request, response);
     });
   }
 
   /** Resolves to the port when it listens; 0 takes any free port. @throws BackupError */
-  async listen(port: number): Promise<number> {
-    this.#server.listen(port);
+  async listen(port: number, host?: string): Promise<number> {
+    this.#server.listen(port, host);
     try {
       await once(this.#server, "listening");
     } catch (error) {
