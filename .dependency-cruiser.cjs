@@ -18,6 +18,7 @@ const LAYERS = {
   backup: ["base", "observe", "wire", "tree", "files", "storage", "client"],
   operator: ["base", "observe", "wire", "files", "config", "client", "backup"],
   recipes: ["base", "observe", "wire", "client"],
+  mirror: ["base", "client", "recipes", "backup"],
   console: ["base", "observe", "client"],
   // The command line and the composition roots put everything together; nothing imports main.
   cli: "all but main",
