@@ -3,6 +3,7 @@ export { registerBackup } from "./backup.ts";
 export { registerDecrypt } from "./decrypt.ts";
 export { registerInspect } from "./inspect.ts";
 export { registerMember } from "./member.ts";
+export { registerMirror } from "./mirror.ts";
 export { registerOperator } from "./operator.ts";
 export { registerRecover } from "./recover.ts";
 export type { ServeDeps } from "./serve.ts";

@@ -15,6 +15,7 @@ import {
   registerDecrypt,
   registerInspect,
   registerMember,
+  registerMirror,
   registerOperator,
   registerRecover,
   registerServer,
@@ -36,7 +37,15 @@ const loggers: ClosableLogger[] = [];
 const remoteLoggers: ClosableLogger[] = [];
 
 /** The commands that run until they are stopped. */
-const servingCommands = new Set(["up", "server", "member", "operator", "archive", "serve"]);
+const servingCommands = new Set([
+  "up",
+  "server",
+  "member",
+  "operator",
+  "archive",
+  "serve",
+  "start",
+]);
 
 /** The name of the command that runs. */
 let commandName = "";
@@ -107,6 +116,7 @@ async function main(): Promise<void> {
   registerBackup(program, { clock: systemClock, print, stderr: process.stderr, onStopSignal });
   const { stdin, stdout, stderr, env } = process;
   registerSubtree(program, { clock: systemClock, stdin, stdout, stderr, env });
+  registerMirror(program, { clock: systemClock, print, onStopSignal, host: hostname() });
   registerInspect(program, { print });
   registerDecrypt(program, { print });
   program

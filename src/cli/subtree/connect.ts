@@ -38,7 +38,7 @@ export async function connectByFlags(
   }
 }
 
-function readMs(option: string, text: string): number {
+export function readMs(option: string, text: string): number {
   if (/^[1-9]\d{0,8}$/u.test(text)) return Number(text);
   throw new SubtreeError("usage", `${option} is '${text}': expected milliseconds`);
 }

@@ -1,0 +1,43 @@
+/** Reads the source or the target of a mirror from the command line. */
+import { connect, fixedSession, formatServer, parseConnectString } from "../../client/index.ts";
+import type { ClientOptions } from "../../client/index.ts";
+import { MirrorError, isReserved } from "../../mirror/index.ts";
+import type { MirrorOptions } from "../../mirror/index.ts";
+import { readAccess } from "../access/read-access.ts";
+import { readCount } from "../backup/read-retention.ts";
+import { readMs } from "../subtree/connect.ts";
+import type { ClientFlags } from "./mirror-flags.ts";
+
+const BYTES_MAX = 1024 ** 3;
+
+type EndName = "source" | "target";
+
+/** @param text `host:port,host:port/path`. The path is required, so that nobody forgets it. */
+export function readEnd(name: EndName, text: string, flags: ClientFlags): MirrorOptions[EndName] {
+  const refuse = (expected: string): never => {
+    throw new MirrorError("usage", `The ${name} is '${text}': expected ${expected}`);
+  };
+  if (text.indexOf("/") < 1) refuse("servers and a path, such as host:2181/app");
+  const { servers, chroot } = parseConnectString(text);
+  if (isReserved(chroot)) refuse("a path outside /zookeeper and /ensemble-mirror");
+  const options = clientOptionsOf(name, flags);
+  return {
+    root: chroot === "" ? "/" : chroot,
+    connect: () => connect(servers.map(formatServer).join(","), options),
+  };
+}
+
+/** Makes the options of either client. */
+function clientOptionsOf(name: EndName, flags: ClientFlags): ClientOptions {
+  const { requestBytesMax: bytes } = flags;
+  return {
+    ...readAccess(flags, {}, name),
+    firstConnectTimeoutMs: readMs("--timeout", flags.timeout),
+    sessionTimeoutMs: readMs("--session-timeout", flags.sessionTimeout),
+    // The members' own addresses may lead to other servers when used from another data centre.
+    ...fixedSession,
+    ...(bytes !== undefined && { requestBytesMax: readCount("--request-bytes-max", bytes) }),
+    replyBytesMax: BYTES_MAX,
+    outstandingBytesMax: BYTES_MAX,
+  };
+}

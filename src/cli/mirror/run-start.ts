@@ -1,0 +1,78 @@
+/** Runs `ensemble mirror start`. */
+import { StatusServer } from "../../backup/index.ts";
+import type { Acl } from "../../client/index.ts";
+import {
+  Mirror,
+  MirrorError,
+  MirrorStatus,
+  PlaceFilter,
+  createMirrorRegistry,
+} from "../../mirror/index.ts";
+import type { MirrorEvent, MirrorOptions } from "../../mirror/index.ts";
+import { readPort } from "../backup/read-port.ts";
+import { parseAcl } from "../shell/acl-text.ts";
+import { readMs } from "../subtree/connect.ts";
+import { describeEvent } from "./describe-mirror.ts";
+import type { MirrorDeps, StartFlags } from "./mirror-flags.ts";
+import { readEnd } from "./read-end.ts";
+
+const PROGRESS_MS = 10_000;
+
+export async function runStart(
+  source: string,
+  target: string,
+  flags: StartFlags,
+  deps: MirrorDeps,
+): Promise<void> {
+  const options = readOptions(source, target, flags);
+  const tell = (event: MirrorEvent): void => {
+    const time = new Date(deps.clock.wallMs()).toISOString();
+    deps.print(
+      flags.json === true ? JSON.stringify({ time, ...event }) : `${time} ${describeEvent(event)}`,
+    );
+  };
+  const status = new MirrorStatus(`${deps.host}/${process.pid}`, deps.clock, tell);
+  const stop = new AbortController();
+  deps.onStopSignal(() => stop.abort());
+  let server: StatusServer | undefined;
+  if (flags.healthPort !== undefined) {
+    const port = readPort("--health-port", flags.healthPort);
+    server = new StatusServer(status, createMirrorRegistry(status));
+    tell({ event: "listening", port: await server.listen(port, flags.healthAddress) });
+  }
+  const timer = setInterval(() => tell({ event: "progress", ...status.report() }), PROGRESS_MS);
+  try {
+    await new Mirror(options, status).run(stop.signal);
+  } finally {
+    clearInterval(timer);
+    await server?.close();
+  }
+  const summary = status.report();
+  tell({ event: "end", ...summary });
+  if (!options.isOnce) return;
+  const what = `The copy at '${options.target.root}' is not complete`;
+  if (stop.signal.aborted) throw new MirrorError("unfinished", `${what}: the run was stopped`);
+  if (summary.problemCount > 0) throw new MirrorError("conflict", `${what}: see the nodes above`);
+}
+
+function readOptions(source: string, target: string, flags: StartFlags): MirrorOptions {
+  return {
+    source: readEnd("source", source, flags),
+    target: readEnd("target", target, flags),
+    filter: new PlaceFilter(flags.include ?? [], flags.exclude ?? []),
+    onConflict: flags.onConflict,
+    acl: flags.acl === undefined ? null : readAcl(flags.acl),
+    rescanMs: readMs("--rescan", flags.rescan),
+    isOnce: flags.once === true,
+    acceptsSource: flags.acceptSource === true,
+  };
+}
+
+function readAcl(text: string): Acl[] {
+  const acl = parseAcl(text, ({ message }) => {
+    throw new MirrorError("usage", `--acl is wrong. ${message}`);
+  });
+  // Servers replace this scheme, so a copy would never have the ACL that was asked for.
+  if (acl.every(({ id }) => id.scheme !== "auth")) return acl;
+  throw new MirrorError("usage", "--acl has the scheme 'auth': expected explicit identities");
+}
