@@ -1,7 +1,7 @@
 /**
  * A link between servers that limits the bytes per second from the side that accepts the
  * connection. It reads one chunk at a time and then pauses, so that the sender's socket fills up as
- * it does with a slow network.
+ * it does with a slow network. Or it delays all bytes, as a long distance does.
  */
 import { createConnection, createServer } from "node:net";
 import type { AddressInfo, Server, Socket } from "node:net";
@@ -17,13 +17,35 @@ export class SlowLink {
 
   /** Listens on a free port of 127.0.0.1 in front of `targetPort`. */
   static async open(targetPort: number, bytesPerSecond: number): Promise<SlowLink> {
+    return SlowLink.#listen(targetPort, (socket, target) => {
+      socket.pipe(target);
+      void carrySlowly(target, socket, bytesPerSecond);
+    });
+  }
+
+  /** As `open`, for a link that delays each direction by `delayMs` and limits nothing. */
+  static async distant(targetPort: number, delayMs: number): Promise<SlowLink> {
+    return SlowLink.#listen(
+      targetPort,
+      (socket, target) => {
+        socket.on("data", (chunk) => setTimeout(() => target.write(chunk), delayMs));
+        target.on("data", (chunk) => setTimeout(() => socket.write(chunk), delayMs));
+      },
+      delayMs,
+    );
+  }
+
+  static async #listen(
+    targetPort: number,
+    carry: (socket: Socket, target: Socket) => void,
+    delayMs = 0,
+  ): Promise<SlowLink> {
     const server = createServer({ noDelay: true });
     const link = new SlowLink(server);
     server.on("connection", (socket) => {
       const target = createConnection({ host: "127.0.0.1", port: targetPort, noDelay: true });
-      link.#track(socket, target);
-      socket.pipe(target);
-      void carrySlowly(target, socket, bytesPerSecond);
+      link.#track(socket, target, delayMs);
+      carry(socket, target);
     });
     await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
     return link;
@@ -39,7 +61,7 @@ export class SlowLink {
   }
 
   /** Closes each of the two sockets when the other one closes. */
-  #track(one: Socket, other: Socket): void {
+  #track(one: Socket, other: Socket, delayMs: number): void {
     for (const [socket, peer] of [
       [one, other],
       [other, one],
@@ -48,7 +70,8 @@ export class SlowLink {
       socket.on("error", () => undefined);
       socket.on("close", () => {
         this.#sockets.delete(socket);
-        peer.destroy();
+        if (delayMs === 0) peer.destroy();
+        else setTimeout(() => peer.destroy(), delayMs);
       });
     }
   }

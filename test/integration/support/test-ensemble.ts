@@ -85,6 +85,18 @@ export class TestEnsemble {
     return ensemble;
   }
 
+  /** Writes the files of `count` servers, and starts none. */
+  static async layOut(
+    count: number,
+    config: ZooCfg,
+    observers: readonly number[],
+  ): Promise<TestEnsemble> {
+    const baseFolder = await mkdtemp(path.join(tmpdir(), "ensemble-integration-"));
+    const options = { baseFolder, config: { ...defaultConfig, ...config }, observers };
+    const members = await layOutEnsemble(count, options);
+    return new TestEnsemble(baseFolder, members, { nodeFlags: [], properties: [] });
+  }
+
   get ids(): number[] {
     return this.#members.map((member) => member.id);
   }
