@@ -24,6 +24,7 @@ import type { ServerProcess } from "./server-process.ts";
 const VERSIONS = {
   "3.9": ["3.9.5", "3.9.4"],
   "3.8": ["3.8.6", "3.8.5"],
+  "3.6": ["3.6.4"],
   "3.5": ["3.5.10"],
   "3.4": ["3.4.14"],
 } as const;
@@ -253,10 +254,14 @@ async function build(version: string, folder: string): Promise<void> {
   ];
   if (!version.startsWith("3.5.")) {
     provided.push(
-      { group: "ch.qos.logback", name: "logback-classic" },
       { group: "io.dropwizard.metrics", name: "metrics-core" },
-      { group: "org.jline", name: "jline" },
       { group: "org.xerial.snappy", name: "snappy-java" },
+    );
+  }
+  if (!/^3\.[56]\./u.test(version)) {
+    provided.push(
+      { group: "ch.qos.logback", name: "logback-classic" },
+      { group: "org.jline", name: "jline" },
     );
   }
   await copyJars(folder, {

@@ -243,6 +243,8 @@ function lineOf(kind: Exclude<ServerKind, "ensemble">): ApacheLine {
       return "3.9";
     case "apache-3.8":
       return "3.8";
+    case "apache-3.6":
+      return "3.6";
     case "apache-3.5":
       return "3.5";
     case "apache-3.4":
