@@ -4,6 +4,7 @@
  */
 import { Option } from "commander";
 import type { Command } from "commander";
+import { addAccessOptions } from "./access/access-options.ts";
 import type { MirrorDeps, StartFlags, TargetFlags } from "./mirror/mirror-flags.ts";
 
 const EXAMPLE = `
@@ -52,8 +53,8 @@ function registerStart(mirror: Command, deps: MirrorDeps): void {
     .option("--rescan <ms>", "pause between comparisons of all nodes and their ACLs", "60000")
     .option("--request-bytes-max <bytes>", "the target's jute.maxbuffer", "1048575")
     .option("--health-port <port>", "serve /metrics, /status, /healthz and /readyz")
-    .option("--health-address <address>", "the address of that port", "127.0.0.1")
-    .option("--source-auth-file <file>", "identities for the source: digest:user:password");
+    .option("--health-address <address>", "the address of that port", "127.0.0.1");
+  addAccessOptions(start, "source");
   withTarget(start).action(async (source: string, target: string, flags: StartFlags) => {
     const { runStart } = await import("./mirror/run-start.ts");
     await runStart(source, target, flags, deps);
@@ -61,9 +62,8 @@ function registerStart(mirror: Command, deps: MirrorDeps): void {
 }
 
 function withTarget(command: Command): Command {
-  return command
+  return addAccessOptions(command, "target")
     .argument("<target>", "host:port,host:port/path of the copy")
-    .option("--target-auth-file <file>", "identities for the target, one per line")
     .option("-t, --timeout <ms>", "how long to search for a server", "10000")
     .option("--session-timeout <ms>", "how long servers keep a silent session", "15000")
     .option("--json", "print one JSON object per line");

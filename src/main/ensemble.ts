@@ -111,19 +111,24 @@ async function main(): Promise<void> {
     host: process.env["POD_NAME"] ?? hostname(),
     podNamespace: process.env["POD_NAMESPACE"] ?? null,
   });
-  registerShell(program, process);
-  registerRecover(program, { loadServerConfig, print });
-  registerBackup(program, { clock: systemClock, print, stderr: process.stderr, onStopSignal });
-  const { stdin, stdout, stderr, env } = process;
-  registerSubtree(program, { clock: systemClock, stdin, stdout, stderr, env });
-  registerMirror(program, { clock: systemClock, print, onStopSignal, host: hostname() });
-  registerInspect(program, { print });
-  registerDecrypt(program, { print });
+  registerDataCommands(program);
   program
     .command("version")
     .description("print the version")
     .action(() => console.log(readVersion()));
   await program.parseAsync();
+}
+
+/** Adds the commands that work on the nodes and files of an ensemble. */
+function registerDataCommands(program: Command): void {
+  registerShell(program, process);
+  registerRecover(program, { loadServerConfig, print });
+  registerBackup(program, { clock: systemClock, print, stderr: process.stderr, onStopSignal });
+  const { stdin, stdout, stderr, env } = process;
+  registerSubtree(program, { clock: systemClock, stdin, stdout, stderr, env });
+  registerMirror(program, { clock: systemClock, print, onStopSignal, host: hostname(), env });
+  registerInspect(program, { print });
+  registerDecrypt(program, { print });
 }
 
 function createLogger({ file, level }: Omit<LoggerOptions, "isTerminal">): ClosableLogger {

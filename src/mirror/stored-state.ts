@@ -7,7 +7,6 @@ import { MirrorError } from "./mirror-error.ts";
 import type { Side } from "./mirror-options.ts";
 import { STATES_PATH, decodeStored, encodeStored } from "./state-format.ts";
 import type { Origin, Stored } from "./state-format.ts";
-import { transact } from "./transact.ts";
 
 /** Receipts are spread over folders, so that no list of children gets too long for a reply. */
 const FOLDER_COUNT = 64;
@@ -77,7 +76,7 @@ export class StoredState {
     for (const acl of [creatorOnly, openAcl]) {
       const ops = nodes.map((node) => ({ type: "create" as const, acl, ...node }));
       try {
-        await orNull(transact(target.client, ops), "nodeExists");
+        await orNull(target.client.multi(ops), "nodeExists");
         break;
       } catch (error) {
         if (!hasCode(error, "invalidAcl")) throw error;

@@ -9,7 +9,6 @@ import { Interruption, MirrorError } from "./mirror-error.ts";
 import type { Step } from "./plan-step.ts";
 import { encodeStored, isReserved } from "./state-format.ts";
 import type { StoredState } from "./stored-state.ts";
-import { transact } from "./transact.ts";
 
 /** The conditions of all writes. */
 export interface Fence {
@@ -46,7 +45,7 @@ export class TargetWriter {
   async commit(...ops: readonly TransactionOp[]): Promise<void> {
     this.#signal.throwIfAborted();
     try {
-      await transact(this.#state.client, [...this.#checks, ...ops]);
+      await this.#state.client.multi([...this.#checks, ...ops]);
     } catch (error) {
       if (!(error instanceof MultiError)) throw error;
       if (error.failedIndex < this.#checks.length) {

@@ -5,7 +5,7 @@ import { PassThrough } from "node:stream";
 import { text } from "node:stream/consumers";
 import { Command } from "commander";
 import { expect, test } from "vitest";
-import { registerShell, registerSubtree } from "../../src/cli/index.ts";
+import { registerMirror, registerShell, registerSubtree } from "../../src/cli/index.ts";
 import { systemClock } from "../../src/main/system-clock.ts";
 import { TestAuthority, pkcs12Of } from "../support/certificates.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
@@ -50,7 +50,7 @@ sessionRequireClientSASLAuth=true`);
     await program.parseAsync(args, { from: "user" });
     return text(stdout.end());
   };
-  return { run };
+  return { run, address, folder };
 }
 
 test("shell, export and import use a certificate in each form, and a password", async () => {
@@ -69,4 +69,32 @@ test("a wrong password is reported", async () => {
   const reason = "the server refused the password of 'bob'";
   await expect(run("shell", `${wrong} ls /`)).rejects.toThrow(reason);
   await expect(run("export", `${wrong} --exact /`)).rejects.toThrow(reason);
+});
+
+test("a mirror has a certificate and a password for each side", async () => {
+  const { run, address, folder } = await start();
+  await run("shell", "--tls-cert @both create /a hello sasl:bob:cdrwa");
+  const program = new Command("ensemble").exitOverride();
+  const passwords = {
+    ENSEMBLE_SOURCE_SASL_PASSWORD: "green",
+    ENSEMBLE_TARGET_SASL_PASSWORD: "green",
+  };
+  const ignore = (): void => undefined;
+  registerMirror(program, {
+    env: passwords,
+    clock: systemClock,
+    host: "here",
+    print: ignore,
+    onStopSignal: ignore,
+  });
+  const access = ["source", "target"].flatMap((side) => [
+    `--${side}-tls-ca=${folder}/ca`,
+    `--${side}-tls-cert=${folder}/both`,
+    `--${side}-sasl-user=bob`,
+  ]);
+  await program.parseAsync(
+    ["mirror", "start", "--once", `${address}/a`, `${address}/b`, ...access],
+    { from: "user" },
+  );
+  expect(await run("shell", "--tls-cert @both get /b")).toBe("hello\n");
 });

@@ -1,8 +1,10 @@
 /** The dependencies and flags of the mirror commands. */
 import type { Clock } from "../../base/index.ts";
 import type { ConflictPolicy } from "../../mirror/index.ts";
+import type { Environment } from "../access/access-options.ts";
 
 export interface MirrorDeps {
+  readonly env: Environment;
   readonly clock: Clock;
   /** The name of this machine. */
   readonly host: string;
@@ -12,7 +14,6 @@ export interface MirrorDeps {
 
 /** Flags of all mirror commands. */
 export interface TargetFlags {
-  readonly targetAuthFile?: string;
   readonly timeout: string;
   readonly sessionTimeout: string;
   readonly json?: boolean;
@@ -20,7 +21,6 @@ export interface TargetFlags {
 
 /** Flags from which the options of the clients are made. */
 export interface ClientFlags extends TargetFlags {
-  readonly sourceAuthFile?: string;
   readonly requestBytesMax?: string;
 }
 

@@ -3,6 +3,7 @@ import { connect, fixedSession, formatServer, parseConnectString } from "../../c
 import type { ClientOptions } from "../../client/index.ts";
 import { MirrorError, isReserved } from "../../mirror/index.ts";
 import type { MirrorOptions } from "../../mirror/index.ts";
+import type { Environment } from "../access/access-options.ts";
 import { readAccess } from "../access/read-access.ts";
 import { readCount } from "../backup/read-retention.ts";
 import { readMs } from "../subtree/connect.ts";
@@ -13,14 +14,19 @@ const BYTES_MAX = 1024 ** 3;
 type EndName = "source" | "target";
 
 /** @param text `host:port,host:port/path`. The path is required, so that nobody forgets it. */
-export function readEnd(name: EndName, text: string, flags: ClientFlags): MirrorOptions[EndName] {
+export function readEnd(
+  name: EndName,
+  text: string,
+  flags: ClientFlags,
+  env: Environment,
+): MirrorOptions[EndName] {
   const refuse = (expected: string): never => {
     throw new MirrorError("usage", `The ${name} is '${text}': expected ${expected}`);
   };
   if (text.indexOf("/") < 1) refuse("servers and a path, such as host:2181/app");
   const { servers, chroot } = parseConnectString(text);
   if (isReserved(chroot)) refuse("a path outside /zookeeper and /ensemble-mirror");
-  const options = clientOptionsOf(name, flags);
+  const options = clientOptionsOf(name, flags, env);
   return {
     root: chroot === "" ? "/" : chroot,
     connect: () => connect(servers.map(formatServer).join(","), options),
@@ -28,10 +34,10 @@ export function readEnd(name: EndName, text: string, flags: ClientFlags): Mirror
 }
 
 /** Makes the options of either client. */
-function clientOptionsOf(name: EndName, flags: ClientFlags): ClientOptions {
+function clientOptionsOf(name: EndName, flags: ClientFlags, env: Environment): ClientOptions {
   const { requestBytesMax: bytes } = flags;
   return {
-    ...readAccess(flags, {}, name),
+    ...readAccess(flags, env, name),
     firstConnectTimeoutMs: readMs("--timeout", flags.timeout),
     sessionTimeoutMs: readMs("--session-timeout", flags.sessionTimeout),
     // The members' own addresses may lead to other servers when used from another data centre.

@@ -8,9 +8,9 @@ export async function runControl(
   command: "status" | "stop" | "resume",
   target: string,
   flags: TargetFlags,
-  { clock, print }: MirrorDeps,
+  { clock, env, print }: MirrorDeps,
 ): Promise<void> {
-  const { root, connect } = readEnd("target", target, flags);
+  const { root, connect } = readEnd("target", target, flags, env);
   const client = await connect();
   try {
     const state = await StoredState.open({ client, root });

@@ -24,7 +24,7 @@ export async function runStart(
   flags: StartFlags,
   deps: MirrorDeps,
 ): Promise<void> {
-  const options = readOptions(source, target, flags);
+  const options = readOptions(source, target, flags, deps);
   const tell = (event: MirrorEvent): void => {
     const time = new Date(deps.clock.wallMs()).toISOString();
     deps.print(
@@ -55,10 +55,15 @@ export async function runStart(
   if (summary.problemCount > 0) throw new MirrorError("conflict", `${what}: see the nodes above`);
 }
 
-function readOptions(source: string, target: string, flags: StartFlags): MirrorOptions {
+function readOptions(
+  source: string,
+  target: string,
+  flags: StartFlags,
+  { env }: MirrorDeps,
+): MirrorOptions {
   return {
-    source: readEnd("source", source, flags),
-    target: readEnd("target", target, flags),
+    source: readEnd("source", source, flags, env),
+    target: readEnd("target", target, flags, env),
     filter: new PlaceFilter(flags.include ?? [], flags.exclude ?? []),
     onConflict: flags.onConflict,
     acl: flags.acl === undefined ? null : readAcl(flags.acl),
