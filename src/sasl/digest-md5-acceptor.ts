@@ -5,8 +5,8 @@
  * ZooKeeper's clients were written against that. The mechanism protects only the password on the
  * wire, and only with MD5. Over anything but loopback, use it inside TLS.
  */
-import { DIGEST_URI, REALM, isEqual, proofsOf } from "./digest-md5-proofs.ts";
-import type { DigestProofs } from "./digest-md5-proofs.ts";
+import { CLIENT_SERVICE, isEqual, proofsOf } from "./digest-md5-proofs.ts";
+import type { DigestProofs, DigestService } from "./digest-md5-proofs.ts";
 import type { SaslAcceptor, SaslStep } from "./mechanism.ts";
 import { parseDirectives } from "./sasl-directives.ts";
 
@@ -16,15 +16,17 @@ const RESPONSE_BYTES_MAX = 4096;
 export class DigestMd5Acceptor implements SaslAcceptor {
   readonly #passwords: ReadonlyMap<string, string>;
   readonly #nonce: string;
+  readonly #service: DigestService;
   #stage: "initial" | "challenged" | "over" = "initial";
 
   /**
    * @param passwords - by user.
    * @param nonce - unpredictable, never used before, without quotes or backslashes.
    */
-  constructor(passwords: ReadonlyMap<string, string>, nonce: string) {
+  constructor(passwords: ReadonlyMap<string, string>, nonce: string, service = CLIENT_SERVICE) {
     this.#passwords = passwords;
     this.#nonce = nonce;
+    this.#service = service;
   }
 
   /** Handles the client's next message; every message after the second one fails. */
@@ -43,7 +45,7 @@ export class DigestMd5Acceptor implements SaslAcceptor {
   }
 
   get #challenge(): string {
-    return `realm="${REALM}",nonce="${this.#nonce}",charset=utf-8,algorithm=md5-sess`;
+    return `realm="${this.#service.realm}",nonce="${this.#nonce}",charset=utf-8,algorithm=md5-sess`;
   }
 
   #verify(message: Buffer): SaslStep {
@@ -63,15 +65,16 @@ export class DigestMd5Acceptor implements SaslAcceptor {
 
   /** Returns the problem with the response, apart from its proof; null when there is none. */
   #problemOf(response: ReadonlyMap<string, string>): string | null {
+    const { realm, uri } = this.#service;
     for (const name of ["username", "cnonce", "response"]) {
       if (!response.has(name)) return `'${name}' is missing`;
     }
     if ((response.get("charset") ?? "utf-8") !== "utf-8") return "the charset is not utf-8";
-    if (response.get("realm") !== REALM) return `the realm is not '${REALM}'`;
+    if (response.get("realm") !== realm) return `the realm is not '${realm}'`;
     if (response.get("nonce") !== this.#nonce) return "the nonce is not ours";
     if ((response.get("qop") ?? "auth") !== "auth") return "the qop is not 'auth'";
-    if (response.get("digest-uri")?.toLowerCase() !== DIGEST_URI) {
-      return `the digest-uri is not '${DIGEST_URI}'`;
+    if (response.get("digest-uri")?.toLowerCase() !== uri) {
+      return `the digest-uri is not '${uri}'`;
     }
     return null;
   }
@@ -80,7 +83,7 @@ export class DigestMd5Acceptor implements SaslAcceptor {
     return proofsOf({
       user,
       password,
-      realm: REALM,
+      realm: this.#service.realm,
       nonce: this.#nonce,
       cnonce: response.get("cnonce") ?? "",
       uri: response.get("digest-uri") ?? "",

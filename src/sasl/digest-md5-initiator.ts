@@ -2,7 +2,8 @@
  * The client's side of the SASL mechanism DIGEST-MD5 (RFC 2831, quality `auth`), for one login. It
  * answers the challenge, and then checks that the server knows the password too.
  */
-import { DIGEST_URI, REALM, isEqual, proofsOf } from "./digest-md5-proofs.ts";
+import { CLIENT_SERVICE, isEqual, proofsOf } from "./digest-md5-proofs.ts";
+import type { DigestService } from "./digest-md5-proofs.ts";
 import { SaslError } from "./mechanism.ts";
 import type { SaslInitiator } from "./mechanism.ts";
 import { parseDirectives } from "./sasl-directives.ts";
@@ -14,15 +15,17 @@ export class DigestMd5Initiator implements SaslInitiator {
   readonly #user: string;
   readonly #password: string;
   readonly #cnonce: string;
+  readonly #service: DigestService;
   /** The proof that the server owes; null before its challenge. */
   #serverProof: string | null = null;
   #isComplete = false;
 
   /** @param cnonce - unpredictable, and never used before. */
-  constructor(user: string, password: string, cnonce: string) {
+  constructor(user: string, password: string, cnonce: string, service = CLIENT_SERVICE) {
     this.#user = user;
     this.#password = password;
     this.#cnonce = cnonce;
+    this.#service = service;
   }
 
   get isComplete(): boolean {
@@ -53,9 +56,10 @@ export class DigestMd5Initiator implements SaslInitiator {
       throw new SaslError(`expected the server to offer the quality 'auth', found '${qualities}'`);
     }
     const [user, password, cnonce] = [this.#user, this.#password, this.#cnonce];
-    const proofs = proofsOf({ user, password, realm: REALM, nonce, cnonce, uri: DIGEST_URI });
+    const { realm, uri } = this.#service;
+    const proofs = proofsOf({ user, password, realm, nonce, cnonce, uri });
     this.#serverProof = proofs.server;
-    const texts = { username: user, realm: REALM, nonce, cnonce, "digest-uri": DIGEST_URI };
+    const texts = { username: user, realm, nonce, cnonce, "digest-uri": uri };
     const quoted = Object.entries(texts).map(
       ([name, text]) => `${name}="${text.replaceAll(/["\\]/gu, "\\$&")}"`,
     );

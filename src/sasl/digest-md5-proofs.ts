@@ -1,9 +1,14 @@
 /** The hashes by which both sides of DIGEST-MD5 prove that they know the password. */
 import { createHash, timingSafeEqual } from "node:crypto";
 
-/** Server name and realm that ZooKeeper's clients and servers expect. */
-export const REALM = "zk-sasl-md5";
-export const DIGEST_URI = `zookeeper/${REALM}`;
+/** The names that both sides must agree on. A login for one service is useless at another. */
+export interface DigestService {
+  readonly realm: string;
+  readonly uri: string;
+}
+
+/** ZooKeeper's names for the logins of clients. */
+export const CLIENT_SERVICE: DigestService = { realm: "zk-sasl-md5", uri: "zookeeper/zk-sasl-md5" };
 
 /** The values of one login, under the names of RFC 2831. */
 export interface DigestInputs {
