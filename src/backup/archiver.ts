@@ -202,6 +202,7 @@ async function connect(
   const hint =
     "No server lets an archiver follow it. Only the leader does, and an Ensemble server needs " +
     "reconfigEnabled=true or ensemble.joiners=true for this. With sslQuorum, the archiver needs " +
-    "--quorum-tls and a certificate with a name in ensemble.ssl.quorum.guests";
+    "--quorum-tls and a certificate with a name in ensemble.ssl.quorum.guests. It cannot " +
+    "follow a server with quorum.auth.serverRequireSasl=true";
   throw new BackupError("refused", [hint, ...reasons].join("\n"));
 }

@@ -62,6 +62,5 @@ function meaningOf(key: ConfigKey): string {
   if (support !== "refused") return text;
   const accepted = (harmless ?? []).filter((value) => value !== "");
   const except = accepted.length === 0 ? "" : ` (accepted: ${accepted.join(", ")})`;
-  const where = key.isAboutPeers === true ? " in a quorum" : "";
-  return `${text} **Refused${where}:** ${reason ?? ""}${except}.`;
+  return `${text} **Refused:** ${reason ?? ""}${except}.`;
 }

@@ -19,6 +19,7 @@ export { applyPrincipalRules } from "./principal-rules.ts";
 export { parseProperties } from "./properties.ts";
 export { parseServerConfig } from "./parse-server-config.ts";
 export { quorumConfigOf } from "./quorum-config-of.ts";
+export type { QuorumDigest, QuorumKerberos, QuorumSaslSettings } from "./quorum-sasl-settings.ts";
 export { parseQuorumTls } from "./quorum-tls-settings.ts";
 export type { ConnectionThrottleSettings, LiveSettings, SessionWeights } from "./live-settings.ts";
 export type { AdminConfig, RequestLimitSettings, ServerConfig } from "./server-config.ts";

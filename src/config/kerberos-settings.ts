@@ -1,5 +1,5 @@
 /**
- * The settings for Kerberos logins of clients: the options of `Krb5LoginModule` in the JAAS file,
+ * The settings for Kerberos logins: the options of `Krb5LoginModule` in the JAAS file,
  * and the keys about names. The server opens the files that they name when it starts.
  */
 import { ConfigError } from "./config-error.ts";

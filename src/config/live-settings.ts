@@ -26,6 +26,8 @@ export interface LiveSettings {
   readonly fourLetterWords: ReadonlySet<string>;
   /** TLS for new connections between servers; null when there is none. */
   readonly quorumTls: QuorumTlsSettings | null;
+  /** Hosts that may log in to the ports between servers with Kerberos, besides the members. */
+  readonly saslGuests: readonly string[];
 }
 
 /** How fast sessions may be opened, from the keys `connection_throttle_…`. */

@@ -11,7 +11,6 @@ import { join } from "node:path";
 import { DEFAULT_JUTE_MAX_BYTES, isEnsembleId } from "../wire/index.ts";
 import { readAuthSettings } from "./auth-settings.ts";
 import { checkPaths } from "./check-paths.ts";
-import type { ConfigError } from "./config-error.ts";
 import type { ConfigSource } from "./config-source.ts";
 import { ConfigValues } from "./config-values.ts";
 import { readDiskEncryption } from "./disk-encryption.ts";
@@ -21,7 +20,8 @@ import { readHost, readMembership } from "./membership.ts";
 import { readMetricsConfig } from "./metrics-config.ts";
 import { parseProperties } from "./properties.ts";
 import type { Property } from "./properties.ts";
-import { readQuorumTls } from "./quorum-tls-settings.ts";
+import { SASL_GUESTS_KEY, readQuorumSasl } from "./quorum-sasl-settings.ts";
+import { readGuests, readQuorumTls } from "./quorum-tls-settings.ts";
 import type { ReadTextFile } from "./read-text-file.ts";
 import { readLiveSettings } from "./read-live-settings.ts";
 import type { AdminConfig, ServerConfig } from "./server-config.ts";
@@ -49,10 +49,9 @@ export function parseServerConfig(
 ): ServerConfig {
   const warnings: string[] = [];
   const serverLines: Property[] = [];
-  const quorumRefusals: ConfigError[] = [];
   const values = new ConfigValues(file);
   const properties = parseProperties(text, file);
-  sortEntries(properties, source, { values, serverLines, quorumRefusals, warnings });
+  sortEntries(properties, source, { values, serverLines, warnings });
   findDataFolders(values, source.holdsData ?? (() => false), warnings);
   const dataDir = values.text("dataDir");
   if (dataDir === null) throw values.error("dataDir", "a folder for the data to be set");
@@ -61,13 +60,13 @@ export function parseServerConfig(
   const times = readTimes(values);
   const membership = readMembership({ file, values, serverLines, dataDir, readFile, warnings });
   const quorumTls = readQuorumTls(values, { ...source, ...membership }, warnings);
-  const [refusal] = quorumRefusals;
-  if (refusal !== undefined && membership.replicated) throw refusal;
+  const quorumSasl = readQuorumSasl(values, { ...source, ...membership, readFile }, warnings);
+  const saslGuests = quorumSasl === null ? [] : readGuests(values, SASL_GUESTS_KEY);
   warnOfSilence(values, membership.clientPort, warnings);
   const tls = readTlsSettings(values);
   return {
     file,
-    live: readLiveSettings(values, times.tickTimeMs, quorumTls),
+    live: readLiveSettings(values, times.tickTimeMs, { quorumTls, saslGuests }),
     settings: values.texts(),
     settingsDigest: null,
     dataDir,
@@ -94,6 +93,7 @@ export function parseServerConfig(
     ...readSecurePort(values),
     tls,
     auth: readAuthSettings(values, readFile, warnings, tls !== null),
+    quorumSasl,
     ...readNodeKinds(values),
     ...readNodeLimits(values),
     clickHouse: values.boolean("ensemble.clickhouse"),

@@ -54,7 +54,7 @@ export function readQuorumTls(
 export function parseQuorumTls(text: string, file: string): QuorumTlsSettings {
   const values = new ConfigValues(file);
   const lines = parseProperties(text, file).filter(({ key }) => key.includes("ssl.quorum."));
-  sortEntries(lines, {}, { values, serverLines: [], quorumRefusals: [], warnings: [] });
+  sortEntries(lines, {}, { values, serverLines: [], warnings: [] });
   return readSettings(values);
 }
 
@@ -72,7 +72,7 @@ function readSettings(values: ConfigValues): QuorumTlsSettings {
     takesPlain: values.boolean("portUnification"),
     checksDialled,
     checksAccepted: checksDialled && values.boolean("ssl.quorum.clientHostnameVerification"),
-    guests: readGuests(values),
+    guests: readGuests(values, "ensemble.ssl.quorum.guests"),
   };
 }
 
@@ -86,8 +86,8 @@ function refuseJavaChecks(values: ConfigValues): void {
   if (values.text(key) !== null) throw values.error(key, "no Java class; name the stores instead");
 }
 
-function readGuests(values: ConfigValues): string[] {
-  const key = "ensemble.ssl.quorum.guests";
+/** Reads a list of hosts that may connect without being members. @throws ConfigError */
+export function readGuests(values: ConfigValues, key: string): string[] {
   const guests = (values.text(key)?.split(",") ?? []).map((name) => name.trim());
   if (guests.every((name) => /^[\w:][\w:.-]*$/u.test(name))) return guests;
   throw values.error(key, "host names or addresses without wildcards, separated by commas");

@@ -10,10 +10,10 @@ import type { ConnectionThrottleSettings, LiveSettings } from "./live-settings.t
 export function readLiveSettings(
   values: ConfigValues,
   tickTimeMs: number,
-  quorumTls: LiveSettings["quorumTls"],
+  peers: Pick<LiveSettings, "quorumTls" | "saslGuests">,
 ): LiveSettings {
   return {
-    quorumTls,
+    ...peers,
     ...readSessionTimeouts(values, tickTimeMs),
     maxClientCnxns: values.integer("maxClientCnxns"),
     maxCnxns: values.integer("maxCnxns"),

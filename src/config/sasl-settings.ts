@@ -10,7 +10,7 @@ import { KERBEROS_MODULE, readKerberosSettings } from "./kerberos-settings.ts";
 import type { KerberosSettings } from "./kerberos-settings.ts";
 import type { ReadTextFile } from "./read-text-file.ts";
 
-const FILE_KEY = "java.security.auth.login.config";
+export const FILE_KEY = "java.security.auth.login.config";
 
 const DIGEST_MODULE = "org.apache.zookeeper.server.auth.DigestLoginModule";
 const MODULES: readonly string[] = [
@@ -65,11 +65,7 @@ export function readSaslSettings(
     return NO_SASL;
   }
   const passwords = passwordsOf(modules, file);
-  const [kerberos, second] = modules.filter(({ className }) => className === KERBEROS_MODULE);
-  if (second !== undefined) {
-    const expected = `one Krb5LoginModule in '${name}' (its keytab may have several names)`;
-    throw new ConfigError({ file, line: second.line, expected });
-  }
+  const kerberos = kerberosModuleOf(modules, file, name);
   if (kerberos !== undefined) {
     if (passwords.size > 0) {
       warnings.push(`${file}: the passwords in '${name}' have no effect: SASL uses Kerberos`);
@@ -84,7 +80,20 @@ export function readSaslSettings(
   return { ...NO_SASL, saslPasswords: passwords };
 }
 
-function passwordsOf(modules: readonly JaasModule[], file: string): Map<string, string> {
+/** Returns the Kerberos module of the section `name`. @throws ConfigError if it has several. */
+export function kerberosModuleOf(
+  modules: readonly JaasModule[],
+  file: string,
+  name: string,
+): JaasModule | undefined {
+  const [kerberos, second] = modules.filter(({ className }) => className === KERBEROS_MODULE);
+  if (second === undefined) return kerberos;
+  const expected = `one Krb5LoginModule in '${name}' (its keytab may have several names)`;
+  throw new ConfigError({ file, line: second.line, expected });
+}
+
+/** Returns the passwords of a section by user. @throws ConfigError for an unknown module. */
+export function passwordsOf(modules: readonly JaasModule[], file: string): Map<string, string> {
   const passwords = new Map<string, string>();
   for (const { className, options, line } of modules) {
     if (!MODULES.includes(className)) {

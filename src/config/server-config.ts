@@ -9,6 +9,7 @@ import type { DiskEncryption } from "./disk-encryption.ts";
 import type { LiveSettings } from "./live-settings.ts";
 import type { MetricsConfig } from "./metrics-config.ts";
 import type { HttpsSettings, TlsSettings } from "./port-tls.ts";
+import type { QuorumSaslSettings } from "./quorum-sasl-settings.ts";
 
 /** The admin server: commands and probes over HTTP. */
 export interface AdminConfig {
@@ -231,6 +232,8 @@ export interface ServerConfig {
   readonly skipAcl: boolean;
   /** How clients authenticate, and whether they must. */
   readonly auth: AuthSettings;
+  /** How servers log in to each other; null when they do not. */
+  readonly quorumSasl: QuorumSaslSettings | null;
   /**
    * Whether ClickHouse Keeper's operations are supported; only possible if no member is a ZooKeeper
    * server.

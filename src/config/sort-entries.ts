@@ -17,8 +17,6 @@ export interface Sorting {
   readonly values: ConfigValues;
   /** Lines of members: `server.N`, `group.N` and `weight.N`. */
   readonly serverLines: Property[];
-  /** Errors that stop the server if it is replicated, which is not known at this point. */
-  readonly quorumRefusals: ConfigError[];
   /** Warnings for the user, a sentence each. */
   readonly warnings: string[];
 }
@@ -80,7 +78,7 @@ function addEntry(
   sorting: Sorting,
   isOwnFile = false,
 ): void {
-  const { values, serverLines, quorumRefusals, warnings } = sorting;
+  const { values, serverLines, warnings } = sorting;
   const warn = (remark: string): void => {
     warnings.push(`${values.describe(property)}: ${remark}`);
   };
@@ -103,11 +101,7 @@ function addEntry(
     ? readOwnValue(key, property.value)
     : readValue(key, property.value);
   const refusal = refusalOf(key, text ?? "", values.placeOf(property));
-  if (refusal !== null) {
-    if (key.isAboutPeers !== true || isOwnFile) throw refusal;
-    quorumRefusals.push(refusal);
-    warn("has no effect on a server alone");
-  }
+  if (refusal !== null) throw refusal;
   const replaced = values.set(name, text === null ? null : { ...property, value: text });
   if (!isOwn) values.check(key, name);
   if (key.support === "noEffect") {

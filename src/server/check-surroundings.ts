@@ -7,7 +7,7 @@ import type { Clock } from "../base/index.ts";
 import { nullLogger } from "../observe/index.ts";
 import { checkDataFolders, readServerKeys } from "../storage/index.ts";
 import type { ServerConfig } from "../config/index.ts";
-import { openKerberos } from "./auth/index.ts";
+import { openKerberos, openPeerMechanism } from "./auth/index.ts";
 import { listen } from "./net/endpoint.ts";
 import { ListenError } from "./net/listen-error.ts";
 import { ServerTls, probeMembers } from "./tls/index.ts";
@@ -24,6 +24,7 @@ export async function checkSurroundings(config: ServerConfig, clock: Clock): Pro
   await checkDataFolders({ dataDir, dataLogDir, createFolders, keys });
   const tls = new ServerTls(config, clock, nullLogger);
   await openKerberos(config.auth, clock, tls.log);
+  if (config.quorumSasl !== null) await openPeerMechanism(config.quorumSasl, clock, tls.log);
   const { admin, metrics } = config;
   const { clientPort, clientPortAddress, secureClientPort, secureClientPortAddress } = config;
   await checkEndpoint("client", clientPortAddress, clientPort);

@@ -49,6 +49,7 @@ import { warnOfKeptTtlNodes } from "./requests/ttl-node-warnings.ts";
 import { RequestProcessor } from "./requests/request-processor.ts";
 import { PeerGate } from "./peers/peer-gate.ts";
 import { PeerOddities } from "./peers/peer-oddities.ts";
+import { SaslTransport } from "./peers/sasl-transport.ts";
 import { rereadDiskKeys } from "./reread-disk-keys.ts";
 import { SettingsInForce } from "./settings-in-force.ts";
 import type { Reloaded } from "./settings-in-force.ts";
@@ -120,7 +121,9 @@ export async function startServer(options: StartServerOptions): Promise<RunningS
   const words = new FourLetterWordService(facts, traceMask, logger);
   try {
     const { lookup } = new KnownAddresses(options.lookup);
-    const parts = { sid, facts, words, admin, readiness, tls, gate };
+    const { quorumSasl } = config;
+    const sasl = quorumSasl && (await SaslTransport.open(quorumSasl, { config, clock, tls, gate }));
+    const parts = { sid, facts, words, admin, readiness, tls, gate, sasl };
     return await openAndStart({ ...options, lookup, ...parts });
   } catch (error) {
     tls.stop();
@@ -138,6 +141,7 @@ interface StartContext extends StartServerOptions {
   readonly readiness: Readiness;
   readonly tls: ServerTls;
   readonly gate: PeerGate;
+  readonly sasl: SaslTransport | null;
 }
 
 async function openAndStart(context: StartContext): Promise<RunningServer> {
@@ -199,7 +203,7 @@ async function startOn(storage: Storage, context: MemberContext): Promise<Runnin
   loaded.tree.setListener(processor.treeListener);
   const quotaReport = new QuotaReport(complaints);
   const parts = { ...context, storage, load, loaded, volume, metrics, quotaReport, oddities };
-  const replica = createReplica(parts, processor);
+  const replica = createReplica({ ...parts, gate: context.sasl ?? context.gate }, processor);
   processor.attach(replica);
   const metricsService = createMetricsService({ ...parts, processor, replica });
   facts.attach({ replica, ensemble: view, clients: processor, storage, metrics: metricsService });
@@ -212,6 +216,7 @@ async function startOn(storage: Storage, context: MemberContext): Promise<Runnin
     await processor.leadership.resign();
     admin.close();
     context.tls.stop();
+    context.sasl?.stop();
     audit?.serverStopping();
     metricsService.stop();
     reaper.stop();
@@ -222,7 +227,7 @@ async function startOn(storage: Storage, context: MemberContext): Promise<Runnin
     await audit?.close();
     resolve(undefined);
   };
-  followTls(context);
+  followCredentials(context);
   addPortChecks(context.readiness, replica, election);
   await openPorts(metricsService, replica, election, clients);
   files?.record(view.active, view.lastSeen);
@@ -265,11 +270,12 @@ async function loadFromDisk(storage: Storage, metrics: ServerMetrics, context: M
   return { load, loaded, volume };
 }
 
-function followTls({ tls, gate, view }: MemberContext): void {
+function followCredentials({ tls, gate, sasl, view }: MemberContext): void {
   const sweep = (): void => gate.sweep();
   tls.start(() => view.lines, sweep);
   // A proposed member's id may be in use by a guest, whose acknowledgements must not count for it.
   view.onChange(sweep);
+  if (sasl !== null) view.onChange(() => sasl.sweep());
 }
 
 function addPortChecks(
@@ -349,7 +355,7 @@ function createElectionNetwork(
     lookup,
     logger,
     oddities,
-    transport: context.gate,
+    transport: context.sasl ?? context.gate,
     listenTriesMax: config.electionListenTriesMax,
     failed,
     received: (from, notification) => {

@@ -71,9 +71,7 @@ test("server accepts Java system properties with -D", async () => {
 });
 
 test("server --check fails on a setting that the server refuses", async () => {
-  await expect(check(`${quorum}${lines}quorum.auth.enableSasl=true\n`)).rejects.toThrow(
-    ConfigError,
-  );
+  await expect(check(`${quorum}${lines}ssl.ocsp=true\n`)).rejects.toThrow(ConfigError);
 });
 
 test.each([

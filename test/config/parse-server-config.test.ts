@@ -240,12 +240,7 @@ describe("parseServerConfig() of a standalone server", () => {
   });
 
   test("accepts an otherwise refused key when its value has no effect", () => {
-    expect(parse(`${STANDALONE}quorum.auth.enableSasl=false\nelectionAlg=3`).warnings).toEqual([
-      NO_PURGE,
-    ]);
-    expect(parse(`${STANDALONE}quorum.auth.enableSasl=true`).warnings).toContainEqual(
-      expect.stringMatching(/enableSasl: has no effect on a server alone$/u),
-    );
+    expect(parse(`${STANDALONE}ssl.ocsp=false\nelectionAlg=3`).warnings).toEqual([NO_PURGE]);
   });
 });
 
@@ -400,8 +395,8 @@ describe("CONFIG_KEYS", () => {
   });
 
   test("prefers an exact key to its family", () => {
-    expect(findConfigKey("quorum.auth.enableSasl")?.support).toBe("refused");
-    expect(findConfigKey("quorum.auth.kerberos.servicePrincipal")?.support).toBe("noEffect");
+    expect(findConfigKey("quorum.auth.enableSasl")?.name).toBe("quorum.auth.enableSasl");
+    expect(findConfigKey("quorum.auth.learner.loginContext")?.support).toBe("noEffect");
     expect(findConfigKey("quorumAuth")).toBeNull();
   });
 });

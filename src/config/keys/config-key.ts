@@ -79,8 +79,6 @@ export interface ConfigKey {
   readonly support?: ConfigSupport;
   /** Why the key has no effect or is refused; set for all keys that are not used. */
   readonly reason?: string;
-  /** Whether a refused key is only about other servers, so that a standalone server may have it. */
-  readonly isAboutPeers?: boolean;
   /** For a refused key: the accepted values, in lower case, which request nothing. */
   readonly harmless?: readonly string[];
 }
@@ -98,11 +96,6 @@ export function fromLine(key: ConfigKey, kind: ConfigKind = key.kind): ConfigKey
 /** Creates the row of a key that stops the server if it is switched on. */
 export function refusedIfOn(name: string, doc: string, reason: string): ConfigKey {
   return { ...refused(name, doc, reason, ["false"]), kind: "boolean" };
-}
-
-/** Creates the row of a key that stops a replicated server if it is switched on. */
-export function refusedInQuorum(name: string, doc: string, reason: string): ConfigKey {
-  return { ...refusedIfOn(name, doc, reason), from: "line", isAboutPeers: true };
 }
 
 /** Creates the row of a key that stops the server unless its value is one of `harmless`. */

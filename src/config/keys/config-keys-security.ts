@@ -2,11 +2,10 @@
  * Keys about authentication, access and encryption, a part of the table in `config-keys.ts`.
  * `config-key.ts` explains the columns. Each list is roughly in alphabetical order.
  */
-import { fromLine, noEffect, refused, refusedIfOn, refusedInQuorum } from "./config-key.ts";
+import { fromLine, noEffect, refused, refusedIfOn } from "./config-key.ts";
 import type { ConfigKey } from "./config-key.ts";
 
-const NO_QUORUM_SASL = "SASL between servers is not supported yet";
-const NO_TICKETS = "the server needs only its keytab, and never asks a KDC";
+const NO_TICKETS = "the server gets tickets from its keytab when it needs them";
 
 /** Creates the row of a text key that the server uses. */
 function text(name: string, defaultText: string | null, doc: string): ConfigKey {
@@ -54,12 +53,12 @@ const AUTH_KEYS: readonly ConfigKey[] = [
     ...text(
       "java.security.auth.login.config",
       null,
-      "The JAAS file with the passwords or the Kerberos keytab for SASL, in the section Server.",
+      "The JAAS file with the passwords or the Kerberos keytabs for SASL.",
     ),
     from: "jvm",
   },
   {
-    ...text("java.security.krb5.conf", "/etc/krb5.conf", "The file that names the default realm."),
+    ...text("java.security.krb5.conf", "/etc/krb5.conf", "The file that names realms and KDCs."),
     from: "jvm",
   },
   { ...text("java.security.krb5.realm", null, "Overrides the default realm."), from: "jvm" },
@@ -176,10 +175,35 @@ const TLS_KEYS: readonly ConfigKey[] = [
 
 /** Keys about security between servers. */
 const QUORUM_SECURITY_KEYS: readonly ConfigKey[] = [
-  refusedInQuorum("quorum.auth.enableSasl", "Authenticates peers.", NO_QUORUM_SASL),
-  refusedInQuorum("quorum.auth.learnerRequireSasl", "Requires it of leaders.", NO_QUORUM_SASL),
-  refusedInQuorum("quorum.auth.serverRequireSasl", "Requires it of learners.", NO_QUORUM_SASL),
-  fromLine(noEffect("quorum.auth.*", "How peers are authenticated.", NO_QUORUM_SASL)),
+  ...[
+    flag("quorum.auth.enableSasl", "false", "Whether other servers may log in by SASL."),
+    flag("quorum.auth.learnerRequireSasl", "false", "Whether this server logs in to the others."),
+    flag("quorum.auth.serverRequireSasl", "false", "Whether other servers must log in."),
+    text(
+      "quorum.auth.learner.saslLoginContext",
+      "QuorumLearner",
+      "The section of the JAAS file that this server logs in with.",
+    ),
+    text(
+      "quorum.auth.server.saslLoginContext",
+      "QuorumServer",
+      "The section of the JAAS file that checks the logins of other servers.",
+    ),
+    text(
+      "quorum.auth.kerberos.servicePrincipal",
+      "zkquorum/localhost",
+      "The principal of the other servers; `_HOST` stands for the host in `server.N`.",
+    ),
+    noEffect("quorum.auth.*", "Other keys with this prefix.", "ZooKeeper does not read it either"),
+  ].map((key) => fromLine(key)),
+  {
+    ...text(
+      "ensemble.quorum.auth.guests",
+      null,
+      "Hosts in the Kerberos principals of new servers, separated by commas.",
+    ),
+    live: "saslGuests",
+  },
 ];
 
 /** Keys about authentication, access and encryption. */

@@ -4,3 +4,5 @@ export { addressId, digestIds } from "./identities.ts";
 export type { Identity } from "./client-authenticator.ts";
 export type { KerberosLogins } from "./kerberos-logins.ts";
 export { openKerberos } from "./open-kerberos.ts";
+export { openPeerMechanism } from "./open-peer-mechanism.ts";
+export type { PeerMechanism } from "./peer-mechanism.ts";

@@ -1,5 +1,5 @@
 /**
- * Accepts the Kerberos logins of clients, and names their users (ZooKeeper 3.9
+ * Accepts Kerberos logins, and names the users of clients (ZooKeeper 3.9
  * `SaslServerCallbackHandler`). Only a server that is configured for Kerberos loads this file.
  */
 import type { Clock } from "../../base/index.ts";
@@ -31,8 +31,16 @@ export class KerberosLogins {
   readonly #defaultRealm: string;
   #keys: readonly KeytabEntry[];
 
-  /** @throws ConfigError when the keytab or the Kerberos configuration cannot be used. */
-  constructor(settings: KerberosSettings, clock: Clock, complaints: RateLimitedLog) {
+  /**
+   * @param service - the service that the other side asks for.
+   * @throws ConfigError when the keytab or the Kerberos configuration cannot be used.
+   */
+  constructor(
+    settings: KerberosSettings,
+    clock: Clock,
+    complaints: RateLimitedLog,
+    service = SERVICE,
+  ) {
     this.#settings = settings;
     this.#clock = clock;
     this.#complaints = complaints;
@@ -40,24 +48,22 @@ export class KerberosLogins {
     try {
       const { principal, defaultRealm, configFile } = settings;
       const own = principal === null ? null : this.#keytab.keysOf(principal).principal;
-      this.#services = [SERVICE, own?.parts[0] ?? SERVICE];
+      this.#services = [service, own?.parts[0] ?? service];
       this.#keys = this.#readKeys();
       const { realm } = own ?? this.#keys[0]!.principal;
       this.#defaultRealm = defaultRealm ?? new Krb5Conf(configFile).defaultRealm ?? realm;
     } catch (cause) {
-      if (!(cause instanceof KerberosError)) throw cause;
-      const expected = `files that Kerberos can use, but ${cause.message}`;
-      throw new ConfigError({ ...settings.place, key: "Krb5LoginModule", expected }, { cause });
+      throw explainFiles(settings, cause);
     }
   }
 
-  /** Starts the login of one connection. */
-  begin(): SaslAcceptor {
+  /** Starts the login of one connection. `userOf` throws a SaslError to refuse a principal. */
+  begin(userOf = (client: Principal): string => this.#userOf(client)): SaslAcceptor {
     return new GssapiAcceptor({
       keys: () => this.#presentKeys(),
       replays: this.#replays,
       wallMs: () => this.#clock.wallMs(),
-      userOf: (client) => this.#userOf(client),
+      userOf,
     });
   }
 
@@ -68,7 +74,7 @@ export class KerberosLogins {
     );
     if (keys.length > 0) return keys;
     const { keytab, principal } = this.#settings;
-    const name = principal ?? `${SERVICE}/<host>`;
+    const name = principal ?? `${this.#services[0]!}/<host>`;
     throw new KerberosError(`the keytab '${keytab}' has no AES key for ${name}`);
   }
 
@@ -102,6 +108,13 @@ export class KerberosLogins {
     const host = removeHost || parts[1] === undefined ? "" : `/${parts[1]}`;
     return `${short}${host}${removeRealm ? "" : `@${realm}`}`;
   }
+}
+
+/** Turns a KerberosError about the files of a login module into a ConfigError. */
+export function explainFiles({ place }: KerberosSettings, cause: unknown): unknown {
+  if (!(cause instanceof KerberosError)) return cause;
+  const expected = `files that Kerberos can use, but ${cause.message}`;
+  return new ConfigError({ ...place, key: "Krb5LoginModule", expected }, { cause });
 }
 
 /** Whether a part of a name has no separator, with which it could pass for another name. */

@@ -175,15 +175,20 @@ export class ElectionNetwork {
     const socket = this.#transport.dial("election", options, () => {
       socket.setTimeout(0);
       const greeting = encodeElectionGreeting({ sid, address: this.#address });
-      if (to > sid) {
+      const logins = this.#transport.afterGreeting;
+      if (to > sid && logins === undefined) {
         // The peer with the higher id dials; this greeting has asked it to.
         socket.end(greeting);
         return;
       }
       socket.write(greeting);
+      if (logins === undefined) use();
+      else logins.logIn(socket, host, to > sid ? () => socket.end() : use);
+    });
+    const use = (): void => {
       this.#dialing.delete(to);
       this.#connect(to, socket, Buffer.alloc(0));
-    });
+    };
     this.#track(socket);
     socket.setTimeout(connectTimeoutMs, () => socket.destroy());
     socket.once("close", () => this.#dialing.delete(to));
@@ -203,7 +208,10 @@ export class ElectionNetwork {
         }
         socket.off("data", onData);
         socket.setTimeout(0);
-        this.#welcome(decoded.greeting, socket, head.subarray(decoded.bytes));
+        const rest = head.subarray(decoded.bytes);
+        const logins = this.#transport.afterGreeting;
+        if (logins === undefined) this.#welcome(decoded.greeting, socket, rest);
+        else logins.check(socket, rest, () => this.#welcome(decoded.greeting, socket, Buffer.of()));
       } catch (error) {
         this.#refuse(socket, error);
       }

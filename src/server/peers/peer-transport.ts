@@ -8,7 +8,17 @@ export type PeerPortKind = "quorum" | "election";
 
 export type SocketTaker = (socket: Socket) => void;
 
+/** Both sides of a login. `done` is called only on success; a failure closes the socket. */
+export interface PeerLogins {
+  /** Logs in to the server that was dialled as `host`. */
+  logIn(socket: Socket, host: string, done: () => void): void;
+  /** Checks the login of an accepted socket, from which `head` was read already. */
+  check(socket: Socket, head: Buffer, done: () => void): void;
+}
+
 export interface PeerTransport {
+  /** The logins that follow the greeting on the election port; absent without SASL. */
+  readonly afterGreeting?: PeerLogins;
   /** Connects to a server; calls `connected` when the socket may be used. */
   dial(kind: PeerPortKind, to: DialOptions, connected: () => void): Socket;
   /** Returns the receiver of a port's sockets. `take` gets the admitted ones, perhaps paused. */

@@ -66,6 +66,8 @@ interface Link {
   readonly output: LinkOutput;
   readonly holds: Set<LinkHold>;
   readonly openedAtMs: number;
+  /** Whether the transport has handed the socket over. Earlier bytes belong to a login. */
+  isOpen: boolean;
   progressAtMs: number;
   receivedCount: number;
   requestCount: number;
@@ -106,7 +108,7 @@ export class QuorumLinks {
   accept(socket: Socket): void {
     const id = this.#nextInbound;
     this.#nextInbound += 2;
-    this.#attach(id, socket);
+    this.#attach(id, socket).isOpen = true;
     this.#handlers.accepted(id);
     socket.resume();
   }
@@ -118,10 +120,11 @@ export class QuorumLinks {
   dial(id: LinkId, { host, port }: Endpoint): void {
     const socket = this.transport.dial("quorum", { host, port, lookup: this.#lookup }, () => {
       socket.setTimeout(0);
+      link.isOpen = true;
       this.#handlers.opened(id);
     });
     socket.setTimeout(CONNECT_TIMEOUT_MS, () => socket.destroy());
-    this.#attach(id, socket);
+    const link = this.#attach(id, socket);
   }
 
   /** Queues `packet` for each of `links`; it leaves with the next `flush`. */
@@ -228,7 +231,7 @@ export class QuorumLinks {
     if (data === null || data.length < 8) return;
     const sid = data.readBigInt64BE(0);
     if (this.transport.confirm(socket, sid)) return;
-    throw new WireError("bad-value", `The learner's certificate is not that of server ${sid}`);
+    throw new WireError("bad-value", `The learner's credentials are not those of server ${sid}`);
   }
 
   #noteProgress(link: Link): void {
@@ -238,7 +241,7 @@ export class QuorumLinks {
     this.#handlers.progress(link.id);
   }
 
-  #attach(id: LinkId, socket: Socket): void {
+  #attach(id: LinkId, socket: Socket): Link {
     const link: Link = {
       id,
       socket,
@@ -256,6 +259,7 @@ export class QuorumLinks {
       }),
       holds: new Set(),
       openedAtMs: performance.now(),
+      isOpen: false,
       progressAtMs: 0,
       receivedCount: 0,
       requestCount: 0,
@@ -272,6 +276,7 @@ export class QuorumLinks {
       snapshot: (packet) => this.#handlers.snapshot(id, packet),
     });
     socket.on("data", (chunk: Buffer) => {
+      if (!link.isOpen) return;
       try {
         stream.push(chunk);
       } catch (error) {
@@ -292,5 +297,6 @@ export class QuorumLinks {
       this.#dirty.delete(link);
       this.#handlers.closed(id);
     });
+    return link;
   }
 }

@@ -267,6 +267,9 @@ const OF_ANOTHER_KIND: readonly string[] = [
   "admin.portUnification",
   "client.portUnification",
   "enforce.auth.enabled",
+  // Without enableSasl, ZooKeeper refuses these even on a server alone. Ensemble only warns there.
+  "quorum.auth.learnerRequireSasl",
+  "quorum.auth.serverRequireSasl",
 ];
 
 /** All other keys for numbers and booleans. The test only compares which texts are refused. */

@@ -1,0 +1,141 @@
+/**
+ * Settings of SASL between servers: the keys `quorum.auth.*` and two sections of the JAAS file. As
+ * in ZooKeeper, "learner" means the side that dials, and "server" the side that accepts.
+ */
+import { ConfigError } from "./config-error.ts";
+import type { ConfigValues } from "./config-values.ts";
+import { parseJaasFile } from "./jaas-file.ts";
+import type { JaasModule } from "./jaas-file.ts";
+import { readKerberosSettings } from "./kerberos-settings.ts";
+import type { KerberosSettings } from "./kerberos-settings.ts";
+import type { ReadTextFile } from "./read-text-file.ts";
+import { FILE_KEY, kerberosModuleOf, passwordsOf } from "./sasl-settings.ts";
+
+export interface QuorumDigest {
+  readonly kind: "digest-md5";
+  /** The login of this server. */
+  readonly user: string;
+  readonly password: string;
+  /** The accepted passwords, by user. */
+  readonly passwords: ReadonlyMap<string, string>;
+}
+
+export interface QuorumKerberos {
+  readonly kind: "kerberos";
+  readonly learner: KerberosSettings;
+  readonly server: KerberosSettings;
+  /** The principal of a dialled server, perhaps with `_HOST`. */
+  readonly service: string;
+}
+
+export interface QuorumSaslSettings {
+  /** Whether this server logs in when it dials. */
+  readonly logsIn: boolean;
+  /** Whether servers that connect must log in. */
+  readonly isRequired: boolean;
+  readonly mechanism: QuorumDigest | QuorumKerberos;
+}
+
+interface Circumstances {
+  readonly replicated: boolean;
+  readonly isOwnFile?: boolean;
+  readonly readFile: ReadTextFile;
+}
+
+interface Section {
+  readonly name: string;
+  readonly modules: readonly JaasModule[];
+  readonly passwords: ReadonlyMap<string, string>;
+  readonly kerberos: KerberosSettings | undefined;
+}
+
+export const SASL_GUESTS_KEY = "ensemble.quorum.auth.guests";
+const ENABLE_KEY = "quorum.auth.enableSasl";
+const LEARNER_KEY = "quorum.auth.learnerRequireSasl";
+const SERVER_KEY = "quorum.auth.serverRequireSasl";
+const SERVICE_KEY = "quorum.auth.kerberos.servicePrincipal";
+
+/** The steps of the introduction. Each needs the ones before it. */
+const STEPS: readonly string[] = [ENABLE_KEY, LEARNER_KEY, SERVER_KEY];
+
+/**
+ * Returns null when the server uses no SASL with other servers.
+ *
+ * @throws ConfigError for the first invalid setting.
+ */
+export function readQuorumSasl(
+  values: ConfigValues,
+  { replicated, isOwnFile, readFile }: Circumstances,
+  warnings: string[],
+): QuorumSaslSettings | null {
+  const warn = (key: string, what: string): void => {
+    warnings.push(`${values.describeKey(key)}: ${what}`);
+  };
+  const taken = STEPS.filter((key) => values.boolean(key));
+  if (isOwnFile === true) refuseInEnsemble(values, taken);
+  if (!replicated) {
+    for (const key of taken) warn(key, "has no effect on a server alone");
+    return null;
+  }
+  for (const [index, key] of taken.entries()) {
+    if (key !== STEPS[index]) throw values.error(key, `${STEPS[index]!}=true as well`);
+  }
+  if (taken.length === 0) return null;
+  const isRequired = taken.includes(SERVER_KEY);
+  if (!isRequired) warn(SERVER_KEY, "is off: servers may connect without a login");
+  const mechanism = readMechanism(values, readFile);
+  return { logsIn: taken.includes(LEARNER_KEY), isRequired, mechanism };
+}
+
+function refuseInEnsemble(values: ConfigValues, [key]: readonly string[]): void {
+  const reason = "the members of an Ensemble have no credentials for SASL between servers";
+  if (key !== undefined) throw values.error(key, `it to be false (${reason})`);
+  if (!values.has(SASL_GUESTS_KEY)) return;
+  throw values.error(SASL_GUESTS_KEY, `it not to be set (${reason})`);
+}
+
+function readMechanism(
+  values: ConfigValues,
+  readFile: ReadTextFile,
+): QuorumSaslSettings["mechanism"] {
+  const file = values.text(FILE_KEY);
+  if (file === null) throw values.error(ENABLE_KEY, `-D${FILE_KEY} to name a JAAS file`);
+  const text = readFile(file);
+  if (text === null) throw values.error(FILE_KEY, "a JAAS file that exists");
+  const sections = parseJaasFile(text, file);
+  const readSection = (key: string, usual: string): Section => {
+    const name = values.text(key) ?? usual;
+    const modules = sections.get(name);
+    if (modules === undefined) {
+      throw new ConfigError({ file, expected: `a section '${name}', because of ${ENABLE_KEY}` });
+    }
+    const module = kerberosModuleOf(modules, file, name);
+    const kerberos = module && readKerberosSettings(values, module, file);
+    return { name, modules, kerberos, passwords: passwordsOf(modules, file) };
+  };
+  const learner = readSection("quorum.auth.learner.saslLoginContext", "QuorumLearner");
+  const server = readSection("quorum.auth.server.saslLoginContext", "QuorumServer");
+  if (!learner.kerberos && !server.kerberos) return readDigest(learner, server, file);
+  if (!learner.kerberos || !server.kerberos) {
+    const expected = `Krb5LoginModule in both '${learner.name}' and '${server.name}', or in none`;
+    throw new ConfigError({ file, expected });
+  }
+  const service = values.text(SERVICE_KEY) ?? "zkquorum/localhost";
+  if (!/^[^/@\\\s]+\/[^/@\\\s]+(@[^/@\\\s]+)?$/u.test(service)) {
+    throw values.error(SERVICE_KEY, "service/host[@REALM], such as zkquorum/_HOST");
+  }
+  return { kind: "kerberos", learner: learner.kerberos, server: server.kerberos, service };
+}
+
+function readDigest(learner: Section, { name, passwords }: Section, file: string): QuorumDigest {
+  const options = learner.modules.find((module) => module.options.has("username"))?.options;
+  const [user = "", password = ""] = [options?.get("username"), options?.get("password")];
+  if (user === "" || password === "") {
+    throw new ConfigError({ file, expected: `a username and a password in '${learner.name}'` });
+  }
+  if (passwords.size === 0 || [...passwords.values()].includes("")) {
+    const expected = `user_<name>="password" in '${name}', and no empty password`;
+    throw new ConfigError({ file, expected });
+  }
+  return { kind: "digest-md5", user, password, passwords };
+}

@@ -1,0 +1,179 @@
+/**
+ * Adds SASL logins to the connections between servers, inside TLS if there is any. A password
+ * admits its owner under any id. A Kerberos principal must name the host of a member or a guest. To
+ * use the id of a member, it must name that member. The DNS has no part in this.
+ */
+import type { Socket } from "node:net";
+import type { Clock } from "../../base/index.ts";
+import { WILDCARD_HOSTS } from "../../config/index.ts";
+import type { QuorumSaslSettings, ServerConfig } from "../../config/index.ts";
+import { SaslError } from "../../sasl/index.ts";
+import { openPeerMechanism } from "../auth/index.ts";
+import type { PeerMechanism } from "../auth/index.ts";
+import { peerAddress } from "../net/socket-address.ts";
+import type { DialOptions, ServerTls } from "../tls/index.ts";
+import { LoginChannel } from "./login-channel.ts";
+import { presentLogin, verifyLogin } from "./login-exchange.ts";
+import type { PeerLogins, PeerPortKind, PeerTransport, SocketTaker } from "./peer-transport.ts";
+
+export interface SaslTransportParts {
+  readonly config: ServerConfig;
+  readonly clock: Clock;
+  /** Knows the hosts of the members in force and of the proposed ones, also without TLS. */
+  readonly tls: Pick<ServerTls, "hostsOf" | "log">;
+  /** Makes and admits the connections that the logins run on. */
+  readonly gate: PeerTransport;
+}
+
+const LOGIN_MS_MAX = 10_000;
+/** Most logins that are checked at a time. One more ends the oldest. */
+const CHECKS_MAX = 256;
+/**
+ * While logins are optional, a silence of so many ms after a greeting means that none will come. A
+ * voter that dials an observer back has nothing to send until it gets the observer's vote.
+ */
+const SILENCE_MS = 500;
+
+export class SaslTransport implements PeerTransport {
+  readonly afterGreeting: PeerLogins = {
+    logIn: (socket, host, done) => void this.#logIn(socket, host, done),
+    check: (socket, head, done) => void this.#check("election", socket, head, done),
+  };
+  readonly #settings: QuorumSaslSettings;
+  readonly #mechanism: PeerMechanism;
+  readonly #parts: SaslTransportParts;
+  readonly #checks = new Set<LoginChannel>();
+  /** The hosts in the principals of accepted sockets, and the ids that they have stated. */
+  readonly #names = new WeakMap<Socket, string>();
+  readonly #ids = new Map<Socket, bigint>();
+  #isStopped = false;
+
+  private constructor(
+    settings: QuorumSaslSettings,
+    mechanism: PeerMechanism,
+    parts: SaslTransportParts,
+  ) {
+    this.#settings = settings;
+    this.#mechanism = mechanism;
+    this.#parts = parts;
+  }
+
+  /** @throws ConfigError when a keytab or the Kerberos configuration cannot be used. */
+  static async open(
+    settings: QuorumSaslSettings,
+    parts: SaslTransportParts,
+  ): Promise<SaslTransport> {
+    const mechanism = await openPeerMechanism(settings, parts.clock, parts.tls.log);
+    return new SaslTransport(settings, mechanism, parts);
+  }
+
+  dial(kind: PeerPortKind, to: DialOptions, connected: () => void): Socket {
+    const { gate } = this.#parts;
+    if (kind === "election") return gate.dial(kind, to, connected);
+    const socket: Socket = gate.dial(kind, to, () => void this.#logIn(socket, to.host, connected));
+    return socket;
+  }
+
+  guard(kind: PeerPortKind, take: SocketTaker): SocketTaker {
+    const { gate } = this.#parts;
+    if (kind === "election") return gate.guard(kind, take);
+    return gate.guard(kind, (socket) => {
+      void this.#check(kind, socket, Buffer.alloc(0), () => take(socket));
+    });
+  }
+
+  confirm(socket: Socket, sid: bigint): boolean {
+    if (!this.#parts.gate.confirm(socket, sid)) return false;
+    const host = this.#names.get(socket);
+    if (host === undefined) return true;
+    if (!this.#ids.has(socket)) socket.once("close", () => this.#ids.delete(socket));
+    this.#ids.set(socket, sid);
+    const hosts = this.#parts.tls.hostsOf(sid);
+    if (hosts.length === 0 || isAmong(host, hosts)) return true;
+    const reason = `its principal is for '${host}': expected the host of server.${sid}`;
+    this.#fail(socket, "Refusing a server", peerAddress(socket), reason);
+    return false;
+  }
+
+  /** Ends the connections whose id now belongs to another host. */
+  sweep(): void {
+    for (const [socket, sid] of this.#ids) if (!socket.destroyed) this.confirm(socket, sid);
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#mechanism.stop?.();
+    for (const channel of this.#checks) channel.abort("the server stops");
+  }
+
+  async #logIn(socket: Socket, host: string, done: () => void): Promise<void> {
+    if (this.#settings.logsIn) {
+      const remote = `${host}:${socket.remotePort ?? 0}`;
+      const channel = new LoginChannel(socket, Buffer.alloc(0), LOGIN_MS_MAX);
+      try {
+        await presentLogin(channel, this.#mechanism, host);
+      } catch (error) {
+        this.#fail(socket, "Cannot log in to a server", remote, error);
+        return;
+      } finally {
+        channel.release();
+      }
+    }
+    socket.resume();
+    // The caller may have given up during the login.
+    if (socket.writable) done();
+  }
+
+  async #check(kind: PeerPortKind, socket: Socket, head: Buffer, done: () => void): Promise<void> {
+    const { isRequired } = this.#settings;
+    const remote = peerAddress(socket);
+    const channel = this.#beginCheck(socket, head);
+    try {
+      if (await channel.hasPacket(kind === "election" && !isRequired ? SILENCE_MS : undefined)) {
+        const acceptor = this.#mechanism.accept((host) => this.#admit(socket, host));
+        await verifyLogin(channel, acceptor);
+      } else if (isRequired) {
+        throw new SaslError("it does not log in, and quorum.auth.serverRequireSasl is on");
+      }
+    } catch (error) {
+      this.#fail(socket, "Refusing a server", remote, error);
+      return;
+    } finally {
+      this.#checks.delete(channel);
+      channel.release();
+    }
+    // A learner may have to wait for the end of the election, so its socket stays paused.
+    if (kind === "election") socket.resume();
+    if (!socket.destroyed) done();
+  }
+
+  #beginCheck(socket: Socket, head: Buffer): LoginChannel {
+    const [oldest] = this.#checks;
+    if (oldest !== undefined && this.#checks.size >= CHECKS_MAX) {
+      this.#checks.delete(oldest);
+      oldest.abort(`more than ${CHECKS_MAX} logins are under way`);
+    }
+    const channel = new LoginChannel(socket, head, LOGIN_MS_MAX);
+    this.#checks.add(channel);
+    return channel;
+  }
+
+  #admit(socket: Socket, host: string): void {
+    const { tls, config } = this.#parts;
+    if (!isAmong(host, [...tls.hostsOf("all"), ...config.live.saslGuests])) {
+      const expected = "a host of server.N or ensemble.quorum.auth.guests";
+      throw new SaslError(`its principal is for '${host}': expected ${expected}`);
+    }
+    this.#names.set(socket, host);
+  }
+
+  #fail(socket: Socket, message: string, remote: string, cause: unknown): void {
+    const reason = cause instanceof Error ? cause.message : String(cause);
+    if (!this.#isStopped) this.#parts.tls.log.warn(message, { remote, reason });
+    socket.destroy();
+  }
+}
+
+function isAmong(host: string, hosts: readonly string[]): boolean {
+  return !WILDCARD_HOSTS.includes(host) && hosts.some((one) => one.toLowerCase() === host);
+}

@@ -1,0 +1,55 @@
+import { expect, test } from "vitest";
+import { checkSettings, parseServerConfig } from "../../src/config/index.ts";
+import { digestJaas, kerberosJaas, saslSteps } from "../support/quorum-jaas.ts";
+
+const ALONE = "dataDir=/d\nclientPort=1\n";
+const QUORUM = `${ALONE}initLimit=5\nsyncLimit=5\nserver.1=a:2:3\nserver.2=b:2:3\n`;
+const FILE = "java.security.auth.login.config=/jaas\n";
+const ON = FILE + saslSteps(3);
+const [DIGEST, KERBEROS] = [digestJaas(), kerberosJaas("/keys", "zkquorum/a")];
+
+function parse(text: string, jaas = DIGEST) {
+  return parseServerConfig(text, "zoo.cfg", (file) => (file === "/jaas" ? jaas : "1"));
+}
+
+test.each([
+  [1, false, false],
+  [2, true, false],
+  [3, true, true],
+])("reads step %i of the introduction", (step, logsIn, isRequired) => {
+  const { quorumSasl, warnings } = parse(QUORUM + FILE + saslSteps(step));
+  expect(quorumSasl).toMatchObject({ logsIn, isRequired, mechanism: { user: "peer" } });
+  expect(warnings.join().includes("may connect without a login")).toBe(!isRequired);
+});
+
+test.each([
+  ["expected quorum.auth.enableSasl=true", "quorum.auth.learnerRequireSasl=true", DIGEST],
+  ["expected quorum.auth.learnerRequireSasl=true", `${ON}quorum.auth.learnerRequireSasl=false`, ""],
+  ["to name a JAAS file", saslSteps(1), DIGEST],
+  ["a section 'In'", `${ON}quorum.auth.server.saslLoginContext=In`, DIGEST],
+  ["a section 'Out'", `${ON}quorum.auth.learner.saslLoginContext=Out`, DIGEST],
+  ["a username and a password", ON, digestJaas("")],
+  ["no empty password", ON, DIGEST.replace("s3cret", "")],
+  ["Krb5LoginModule in both", ON, DIGEST.split("\n")[0]! + KERBEROS.split("\n")[1]!],
+  ["service/host", `${ON}quorum.auth.kerberos.servicePrincipal=zk`, KERBEROS],
+  ["without wildcards", `${ON}ensemble.quorum.auth.guests=*`, KERBEROS],
+])("refuses a file: %s", (message, lines, jaas) => {
+  expect(() => parse(QUORUM + lines, jaas)).toThrow(message);
+});
+
+test("ignores the other keys without enableSasl, and all keys on a server alone", () => {
+  const others = "quorum.auth.kerberos.servicePrincipal=@\nensemble.quorum.auth.guests=*";
+  expect(parse(QUORUM + others).quorumSasl).toBeNull();
+  const { quorumSasl, warnings } = parse(ALONE + saslSteps(3));
+  expect(quorumSasl).toBeNull();
+  expect(warnings.join()).toContain("enableSasl: has no effect on a server alone");
+});
+
+test.each([
+  "quorum.auth.enableSasl",
+  "quorum.auth.learnerRequireSasl",
+  "quorum.auth.serverRequireSasl",
+  "ensemble.quorum.auth.guests",
+])("an Ensemble must not set %s", (key) => {
+  expect(checkSettings({ [key]: "true" })).toEqual([expect.stringContaining("no credentials")]);
+});
