@@ -1,0 +1,126 @@
+/**
+ * ZooKeeper and Ensemble servers with SASL between them, and MIT's KDC. Each server has its own
+ * address and principal. Two voters need each other, so every write shows that their logins work.
+ */
+import { appendFileSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import path from "node:path";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+import { TestAuthority } from "../support/certificates.ts";
+import { MountedSecret } from "../support/mounted-secret.ts";
+import { digestJaas, kerberosJaas, saslSteps } from "../support/quorum-jaas.ts";
+import { installApacheZooKeeper } from "./support/apache-zookeeper.ts";
+import { askServerMode } from "./support/four-letter-word.ts";
+import { TestKdc, requireKdc } from "./support/kdc.ts";
+import { connectTo } from "./support/mixed-use.ts";
+import { findFreePorts } from "./support/ports.ts";
+import { describeWithPeers } from "./support/real-peers.ts";
+import { ServerGroup } from "./support/server-group.ts";
+import type { ServerKind } from "./support/server-group.ts";
+
+const HOSTS = ["127.0.0.1", "127.0.0.2", "127.0.0.3"];
+let kdc: TestKdc;
+
+const JAAS = {
+  "DIGEST-MD5": () => digestJaas(),
+  Kerberos: (id: number) => kerberosJaas(kdc.file("keytab"), `zkquorum/127.0.0.${id}@A.TEST`),
+};
+
+async function layOut(observers: readonly number[] = []) {
+  const config = {
+    initLimit: 60,
+    syncLimit: 60,
+    "quorum.auth.kerberos.servicePrincipal": "zkquorum/_HOST",
+  };
+  const jvmFlags = [
+    "-Djava.security.auth.login.config=jaas.conf",
+    `-Djava.security.krb5.conf=${kdc.env.KRB5_CONFIG}`,
+  ];
+  const options = { jvmFlags, observers, hasOwnAddresses: true };
+  const group = await ServerGroup.layOut(2 + observers.length, config, options);
+  onTestFinished(() => group.remove());
+  const launch = async (kind: ServerKind, id: number, jaas: string, lines: string) => {
+    const { folder, zooCfgPath } = group.member(id);
+    writeFileSync(path.join(folder, "jaas.conf"), jaas);
+    appendFileSync(zooCfgPath, `${lines}fips-mode=false\n`);
+    await group.launch(kind, id);
+  };
+  return { group, launch };
+}
+
+function tlsLines(): string {
+  const authority = new TestAuthority();
+  const own = authority.issue({ subject: { CN: "member" }, addresses: HOSTS });
+  return `${new MountedSecret({ own, trusted: [authority] }).lines()}sslQuorum=true\n`;
+}
+
+async function expectReplication(group: ServerGroup, writerId = 1): Promise<void> {
+  await group.untilServing();
+  const [writer, reader] = await Promise.all([connectTo(group, writerId), connectTo(group, 2)]);
+  await writer.create("/large", Buffer.alloc(300_000, 1));
+  await reader.sync("/");
+  expect((await reader.exists("/large"))?.dataLength).toBe(300_000);
+  await Promise.all([writer.close(), reader.close()]);
+  expect(await group.complaints(["ensemble"])).toEqual([]);
+}
+
+await describeWithPeers("SASL between servers", [requireKdc, installApacheZooKeeper], () => {
+  beforeAll(async () => {
+    kdc = await TestKdc.create(mkdtempSync(path.join(tmpdir(), "ensemble-kerberos-")));
+    for (const host of HOSTS) await kdc.add(`zkquorum/${host}@A.TEST`, "keytab");
+  });
+
+  afterAll(async () => {
+    await kdc.stop();
+    rmSync(kdc.file("."), { recursive: true, force: true });
+  });
+
+  test.each([
+    ["DIGEST-MD5", "TCP", "ensemble", 3, "apache", 3],
+    ["DIGEST-MD5", "TLS", "apache", 3, "ensemble", 3],
+    ["Kerberos", "TLS", "ensemble", 3, "apache", 3],
+    ["Kerberos", "TCP", "apache", 3, "ensemble", 3],
+    ["DIGEST-MD5", "TCP", "ensemble", 2, "apache", 1],
+  ] as const)("%s over %s: %s at step %i leads %s at step %i", async (...row) => {
+    const [mechanism, carrier, leader, leaderStep, follower, followerStep] = row;
+    const { group, launch } = await layOut();
+    const tls = carrier === "TLS" ? tlsLines() : "";
+    await launch(follower, 1, JAAS[mechanism](1), tls + saslSteps(followerStep));
+    await launch(leader, 2, JAAS[mechanism](2), tls + saslSteps(leaderStep));
+    await expectReplication(group);
+    expect(await group.leader()).toBe(2);
+  });
+
+  test("a ZooKeeper observer logs in to a follower", async () => {
+    const { group, launch } = await layOut([3]);
+    const lines = `${saslSteps(3)}observerMasterPort=${(await findFreePorts(1))[0]!}\n`;
+    for (const id of [1, 2]) await launch("ensemble", id, JAAS.Kerberos(id), lines);
+    // With `_HOST`, ZooKeeper fails before the login to a follower. All servers have this key.
+    const service = "quorum.auth.kerberos.servicePrincipal=zkquorum/127.0.0.1\n";
+    await launch("apache", 3, JAAS.Kerberos(3), lines + service);
+    await expectReplication(group, 3);
+  });
+
+  test("an observer with the lowest id joins during the first step", async () => {
+    const { group, launch } = await layOut([1]);
+    const tls = tlsLines();
+    await launch("ensemble", 3, digestJaas(), tls);
+    for (const id of [2, 1]) await launch("ensemble", id, digestJaas(), tls + saslSteps(1));
+    await expectReplication(group);
+  });
+
+  test.each([
+    ["wrong password", "DIGEST-MD5", () => digestJaas("guess"), 3],
+    ["it does not log in", "DIGEST-MD5", digestJaas, 0],
+    ["expected the host of server.2", "Kerberos", () => JAAS.Kerberos(1), 3],
+  ] as const)("a server gets no vote: %s", async (reason, mechanism, jaas, step) => {
+    const { group, launch } = await layOut();
+    await launch("ensemble", 1, JAAS[mechanism](1), saslSteps(3));
+    await launch("ensemble", 2, jaas(), saslSteps(step));
+    await expect.poll(() => group.log("ensemble", 1), { timeout: 120_000 }).toContain(reason);
+    for (const { id, ports } of group.members) {
+      expect(await askServerMode("127.0.0.1", ports.client)).toBeUndefined();
+      expect(await group.log("ensemble", id)).not.toMatch(/s3cret|guess/u);
+    }
+  });
+});
