@@ -45,7 +45,8 @@ await describeWithPeers("Settings that change what is replicated", [install], ()
       }
       await client.close();
     }
-    await keeper.sync("/");
+    // A write, because a sync at a ZooKeeper leader may miss what its followers have applied.
+    await keeper.setData(root, "");
     expect((await keeper.getChildren(root)).children).toEqual([]);
     await keeper.close();
     await expectSameTrees(group, group.ids);

@@ -56,9 +56,10 @@ function tlsLines(): string {
 
 async function expectReplication(group: ServerGroup, writerId = 1): Promise<void> {
   await group.untilServing();
-  const [writer, reader] = await Promise.all([connectTo(group, writerId), connectTo(group, 2)]);
+  const writer = await connectTo(group, writerId);
   await writer.create("/large", Buffer.alloc(300_000, 1));
-  await reader.sync("/");
+  // A new session follows the write, which a sync at a ZooKeeper leader may miss.
+  const reader = await connectTo(group, 2);
   expect((await reader.exists("/large"))?.dataLength).toBe(300_000);
   await Promise.all([writer.close(), reader.close()]);
   expect(await group.complaints(["ensemble"])).toEqual([]);

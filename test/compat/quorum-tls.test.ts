@@ -58,9 +58,10 @@ await describeWithPeers("TLS between servers", [installApacheZooKeeper], () => {
       await expect
         .poll(() => checkSurroundings(config, systemClock), { timeout: 60_000 })
         .toEqual(warnings);
-      const [writer, reader] = await Promise.all([connectTo(group, 1), connectTo(group, 2)]);
+      const writer = await connectTo(group, 1);
       await writer.create("/large", Buffer.alloc(300_000, 1));
-      await reader.sync("/");
+      // A new session follows the write, which a sync at a ZooKeeper leader may miss.
+      const reader = await connectTo(group, 2);
       expect((await reader.exists("/large"))?.dataLength).toBe(300_000);
       await Promise.all([writer.close(), reader.close()]);
       expect(await group.complaints(["ensemble"])).toEqual([]);
