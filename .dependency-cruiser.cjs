@@ -31,7 +31,7 @@ const PURE =
 
 /** Files that may touch sockets, files and processes. */
 const SHELL =
-  "^src/(config|files|storage|server|backup|console|cli|main)/|^src/client/transport|^src/kerberos/(file-reader|kdc-network|krb5-conf)|^src/operator/(kube|local|members)/";
+  "^src/(config|files|storage|server|backup|console|cli|main)/|^src/client/transport|^src/kerberos/(file-reader|kdc-network|krb5-conf)|^src/operator/(kube|local|members|certificates)/";
 
 /** Node's modules that reach outside the process. */
 const IO =

@@ -621,15 +621,23 @@ spec:
                   type: object
                   description: Encryption of connections.
                   properties:
+                    enabled:
+                      type: boolean
+                      description: >-
+                        Whether members use TLS; client and quorum imply true. Unless set, a new
+                        ensemble gets TLS, and an existing one keeps what it has.
                     client:
                       type: object
-                      description: Encryption of client connections; none unless set.
+                      description: >-
+                        Rules for clients. Unless set, they may connect with or without TLS, and
+                        need no certificate.
                       properties:
                         secretName:
                           type: string
                           description: >-
                             The Secret with tls.crt, tls.key and ca.crt, as cert-manager writes it,
-                            in the ensemble's namespace.
+                            in the ensemble's namespace. Unless set, the ensemble's own authority is
+                            used.
                           maxLength: 253
                           pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                         clientAuthentication:
@@ -644,11 +652,11 @@ spec:
                           type: boolean
                           description: Whether clients may also connect without encryption.
                           default: false
-                      required:
-                        - secretName
                     quorum:
                       type: object
-                      description: Encryption between members; none unless set.
+                      description: >-
+                        The certificate between members; from the ensemble's own authority unless
+                        set.
                       properties:
                         secretName:
                           type: string
@@ -659,6 +667,34 @@ spec:
                           pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                       required:
                         - secretName
+                    dnsNames:
+                      type: array
+                      description: More names for the own authority's certificate for clients.
+                      default: []
+                      maxItems: 64
+                      items:
+                        type: string
+                        description: A host name, which may begin with a wildcard.
+                        minLength: 1
+                        maxLength: 253
+                        pattern: ^([*][.])?([a-z0-9]([-a-z0-9]*[a-z0-9])?[.])*[a-z]([-a-z0-9]*[a-z0-9])?$
+                      x-kubernetes-list-type: atomic
+                    caGeneration:
+                      type: integer
+                      format: int32
+                      description: Change this number to replace the ensemble's own authority.
+                      minimum: 1
+                      maximum: 1000000
+                      default: 1
+                    overlapSeconds:
+                      type: integer
+                      format: int32
+                      description: >-
+                        The time that clients get to trust a new authority, and again to leave the
+                        old one.
+                      minimum: 0
+                      maximum: 1209600
+                      default: 604800
                   default: {}
                 metrics:
                   type: object
@@ -1058,6 +1094,38 @@ spec:
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - id
+                tls:
+                  type: object
+                  description: The TLS that members are told to use; none if absent.
+                  required:
+                    - enabled
+                    - stage
+                    - clientAuthentication
+                    - plaintext
+                  properties:
+                    enabled:
+                      type: boolean
+                      description: Whether the stage moves towards Required.
+                    stage:
+                      type: string
+                      description: >-
+                        Members have no TLS (Off), also accept it (Accepting), connect to each other
+                        with it (Dialling), or accept nothing else from each other (Required).
+                      enum:
+                        - 'Off'
+                        - Accepting
+                        - Dialling
+                        - Required
+                    clientAuthentication:
+                      type: string
+                      description: As in spec.tls.client.
+                      enum:
+                        - None
+                        - Want
+                        - Need
+                    plaintext:
+                      type: boolean
+                      description: As in spec.tls.client.
                 replicas:
                   type: integer
                   format: int32
@@ -1217,7 +1285,7 @@ spec:
                         type: string
                         description: >-
                           Ready, Progressing, Stalled, Degraded, QuorumAvailable, ScaleAllowed,
-                          ConfigurationInSync, Imported, Recovered.
+                          ConfigurationInSync, TlsInSync, Imported, Recovered.
                         maxLength: 316
                       status:
                         type: string

@@ -8,3 +8,4 @@ export { nearestName } from "./nearest-name.ts";
 export { randomInt, seededRandom } from "./random.ts";
 export type { Random } from "./random.ts";
 export { Fifo } from "./fifo.ts";
+export { encodeDer, formatDerTime } from "./der.ts";

@@ -5,6 +5,7 @@
  */
 import type { Command } from "commander";
 import type { StoreKeys } from "../backup/index.ts";
+import { addAccessOptions } from "./access/access-options.ts";
 import type { BackupDeps, CreateFlags } from "./backup/backup-deps.ts";
 import { withIdentity, withRecipient } from "./backup/key-options.ts";
 import type { ArchiveFlags } from "./backup/run-archive.ts";
@@ -36,7 +37,7 @@ export function registerBackup(program: Command, deps: BackupDeps): void {
 /** Adds the commands that connect to an ensemble. */
 function registerFollowing(backup: Command, deps: BackupDeps): void {
   const following = (name: string, description: string): Command =>
-    withRecipient(backup.command(name))
+    addAccessOptions(withRecipient(backup.command(name)))
       .description(description)
       .argument("<archive>", ARCHIVE)
       .option("-s, --server <servers>", "host:port,host:port of members", "127.0.0.1:2181")

@@ -292,5 +292,9 @@ function readSecurePort(values: ConfigValues) {
     throw values.error("secureClientPortAddress", "secureClientPort to be set as well");
   }
   const clientPortUnification = values.boolean("client.portUnification");
-  return { clientPortUnification, secureClientPort, secureClientPortAddress };
+  const isClientTlsRequired = values.boolean("ensemble.ssl.required");
+  if (isClientTlsRequired && !clientPortUnification) {
+    throw values.error("ensemble.ssl.required", "client.portUnification=true to be set as well");
+  }
+  return { clientPortUnification, isClientTlsRequired, secureClientPort, secureClientPortAddress };
 }

@@ -2,6 +2,7 @@
  * TLS settings for the connections between servers: `sslQuorum`, `portUnification` and
  * `ssl.quorum.*`. Nothing here opens a store.
  */
+import { existsSync } from "node:fs";
 import { ConfigValues } from "./config-values.ts";
 import type { QuorumTlsSettings } from "./port-tls.ts";
 import { parseProperties } from "./properties.ts";
@@ -27,13 +28,15 @@ export function readQuorumTls(
     warn(key, "has no effect on a server alone");
     return null;
   }
+  const keyStore = values.text("ssl.quorum.keyStore.location");
   // ZooKeeper starts with such a file, and works until a server connects with TLS.
-  if (key === "portUnification" && values.text("ssl.quorum.keyStore.location") === null) {
+  if (key === "portUnification" && keyStore === null) {
     warn(key, "has no effect without ssl.quorum.keyStore.location");
     return null;
   }
-  if (key === "portUnification" && isOwnFile === true) {
-    warn(key, "has no effect, because the members of an Ensemble have no certificates");
+  // A member gets its settings before its pod is replaced by one that has the stores.
+  if (key === "portUnification" && isOwnFile === true && !existsSync(keyStore ?? "")) {
+    warn(key, "has no effect, because this member has no key store");
     return null;
   }
   const settings = readSettings(values);

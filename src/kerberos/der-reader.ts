@@ -3,7 +3,8 @@
  * come from strangers. So each tag and length is checked, and only the values asked for are parsed.
  */
 import { isUtf8 } from "node:buffer";
-import { Tag, formatTime } from "./der-writer.ts";
+import { formatDerTime } from "../base/index.ts";
+import { Tag } from "./der-writer.ts";
 import { KerberosError } from "./kerberos-error.ts";
 
 /** No list or record of Kerberos comes near this length. It bounds the work for a message. */
@@ -96,7 +97,7 @@ export class DerValue {
   time(): number {
     const text = this.body(Tag.time).toString("latin1");
     const ms = Date.parse(text.replace(/^(.{4})(..)(..)(..)(..)/u, "$1-$2-$3T$4:$5:"));
-    if (Number.isNaN(ms) || formatTime(ms) !== text) throw malformed("a time");
+    if (Number.isNaN(ms) || formatDerTime(ms) !== text) throw malformed("a time");
     return ms;
   }
 }

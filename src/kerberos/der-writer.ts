@@ -1,4 +1,7 @@
 /** Writes the part of DER (X.690) that Kerberos uses. Each function returns one encoded value. */
+import { encodeDer as value, formatDerTime } from "../base/index.ts";
+
+export { value };
 
 /** Tags of values. The number of a message or a field is added to the last two. */
 export const Tag = {
@@ -14,14 +17,6 @@ export const Tag = {
 
 /** The fields of a record by their numbers. Null leaves a field out. */
 export type Fields = Readonly<Record<number, Buffer | null>>;
-
-export function value(tag: number, ...parts: readonly Buffer[]): Buffer {
-  const length = parts.reduce((sum, part) => sum + part.length, 0);
-  const digits: number[] = [];
-  for (let rest = length; rest > 0; rest >>>= 8) digits.unshift(rest & 0xff);
-  const head = length < 0x80 ? [tag, length] : [tag, 0x80 + digits.length, ...digits];
-  return Buffer.concat([Buffer.from(head), ...parts]);
-}
 
 export function list(items: readonly Buffer[]): Buffer {
   return value(Tag.sequence, ...items);
@@ -62,10 +57,5 @@ export function text(body: string): Buffer {
 }
 
 export function time(ms: number): Buffer {
-  return value(Tag.time, Buffer.from(formatTime(ms)));
-}
-
-/** Returns a time in whole seconds, such as `20260131235959Z`. */
-export function formatTime(ms: number): string {
-  return new Date(ms).toISOString().replaceAll(/[-:T]|\.\d+/gu, "");
+  return value(Tag.time, Buffer.from(formatDerTime(ms)));
 }

@@ -123,8 +123,8 @@ async function main(): Promise<void> {
 function registerDataCommands(program: Command): void {
   registerShell(program, process);
   registerRecover(program, { loadServerConfig, print });
-  registerBackup(program, { clock: systemClock, print, stderr: process.stderr, onStopSignal });
   const { stdin, stdout, stderr, env } = process;
+  registerBackup(program, { clock: systemClock, print, stderr, env, onStopSignal });
   registerSubtree(program, { clock: systemClock, stdin, stdout, stderr, env });
   registerMirror(program, { clock: systemClock, print, onStopSignal, host: hostname(), env });
   registerInspect(program, { print });

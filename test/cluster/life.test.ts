@@ -233,6 +233,24 @@ describe.skipIf(!HAS_PODS)("An ensemble", () => {
     expect(await podUids()).toEqual(before);
   });
 
+  test("has TLS, and replaces its authority without a restart", async () => {
+    const authorities = async (): Promise<Set<string>> => {
+      const stores = (await ensemble.tls()).flatMap(({ loaded }) => Object.values(loaded));
+      return new Set(stores.flatMap(({ trusted }) => trusted.map((one) => one.fingerprint)));
+    };
+    const [pods, before] = [await podUids(), await authorities()];
+    await load.during("replace the authority", async () => {
+      const patch = JSON.stringify({ spec: { tls: { caGeneration: 2, overlapSeconds: 0 } } });
+      await kubectl(`patch ensemble demo -n ${NAMESPACE} --type=merge -p ${patch}`);
+      await ensemble.whenReady(PATIENCE_MS);
+      await ensemble.whenReason("TlsInSync", "InSync", 2 * PATIENCE_MS);
+    });
+    const after = await authorities();
+    expect([before.size, after.size]).toEqual([1, 1]);
+    expect(after).not.toEqual(before);
+    expect(await podUids()).toEqual(pods);
+  });
+
   test("survives the loss of its leader's pod", async () => {
     await load.during("delete the leader's pod", async () => {
       const leader = await ensemble.leader();

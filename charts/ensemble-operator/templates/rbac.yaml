@@ -30,11 +30,11 @@
 - apiGroups: [networking.k8s.io]
   resources: [networkpolicies]
   verbs: [list, watch, create, patch, delete]
-# The password with which the operator changes the membership, made once: its name is known, so that
-# Secrets are never listed.
+# The password with which the operator changes the membership, and certificates, which it renews.
+# Their names are known, so that Secrets are never listed.
 - apiGroups: [""]
   resources: [secrets]
-  verbs: [get, create]
+  verbs: [get, create, update]
 # Delete a pod that is to be replaced, one at a time; label it with its member's role.
 - apiGroups: [""]
   resources: [pods]

@@ -1,10 +1,12 @@
 /** The dependencies and common flags of the backup commands. */
 import type { StoreKeys } from "../../backup/index.ts";
 import type { Clock } from "../../base/index.ts";
+import type { Environment } from "../access/access-options.ts";
 
 /** Dependencies of the commands, which the process provides. */
 export interface BackupDeps {
   readonly clock: Clock;
+  readonly env: Environment;
   readonly print: (line: string) => void;
   /** Standard error, for progress. */
   readonly stderr: { readonly isTTY: boolean; write(text: string): unknown };

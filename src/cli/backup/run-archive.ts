@@ -20,6 +20,7 @@ import type {
   UpkeepOptions,
 } from "../../backup/index.ts";
 import { formatHex } from "../../wire/index.ts";
+import { readAccess } from "../access/read-access.ts";
 import type { BackupDeps, CreateFlags, FollowFlags } from "./backup-deps.ts";
 import { describeArchiverEvent } from "./describe-archiver-event.ts";
 import { createTlsDialler } from "./quorum-tls.ts";
@@ -67,9 +68,9 @@ export async function runCreate(
 export async function runArchive(
   archive: string,
   flags: ArchiveFlags,
-  { clock, print, onStopSignal }: BackupDeps,
+  { clock, print, env, onStopSignal }: BackupDeps,
 ): Promise<void> {
-  const options = await readOptions(archive, flags, { clock, print });
+  const options = await readOptions(archive, flags, { clock, print, env });
   const { store, sid } = options;
   const status = new ArchiverStatus(store, clock);
   let last = "";
@@ -113,9 +114,12 @@ export async function runArchive(
 
 async function readOptions(
   archive: string,
-  { server, name, id, observerPort, quorumTls, ...keys }: FollowFlags,
-  { clock, print }: Pick<BackupDeps, "clock" | "print">,
+  flags: FollowFlags,
+  { clock, print, env }: Pick<BackupDeps, "clock" | "print" | "env">,
 ): Promise<ArchiverOptions> {
+  const { server, name, id, observerPort, quorumTls, ...keys } = flags;
+  // Wrong options end the command here. Each connection reads the files again, as they may change.
+  readAccess(flags, env);
   if (!/^\w[\w.-]{0,99}$/u.test(name)) {
     throw new BackupError(
       "usage",
@@ -133,7 +137,7 @@ async function readOptions(
     clock,
     dial: quorumTls === undefined ? undefined : await createTlsDialler(quorumTls, clock, print),
     findMembers: async () => {
-      const members = await findMembers(server);
+      const members = await findMembers(server, readAccess(flags, env));
       // Followers accept learners at this port, and the leader does not.
       return members.map((member) => ({ ...member, quorumPort: port ?? member.quorumPort }));
     },

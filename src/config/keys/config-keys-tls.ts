@@ -94,6 +94,7 @@ export const PORT_TLS_KEYS: readonly ConfigKey[] = [
   ...LIVE_QUORUM_KEYS.map((key): ConfigKey => ({ ...key, live: "quorumTls" })),
   ...UNUSED_QUORUM_KEYS,
   row("ensemble.ssl.crlFile", null, "A PEM file with revocation lists for clients."),
+  row("ensemble.ssl.required", false, "Whether the client port refuses clients without TLS."),
   row("admin.forceHttps", false, "Whether the admin server speaks HTTPS only."),
   row("admin.needClientAuth", false, "Whether its callers with HTTPS must have a certificate."),
   row("admin.portUnification", false, "Whether the admin server speaks both HTTP and HTTPS."),

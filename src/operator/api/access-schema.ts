@@ -1,8 +1,8 @@
 /**
- * The schemas for access to an ensemble and for its monitoring: Services, encryption, network
- * policy, and the objects for Prometheus.
+ * The schemas for access to an ensemble and for its monitoring: Services, network policy, and
+ * the objects for Prometheus.
  */
-import { choice, flag, group, handedOn, list, objectName, text } from "./json-schema.ts";
+import { choice, flag, group, handedOn, list, text } from "./json-schema.ts";
 import { textMap, whole, word } from "./json-schema.ts";
 import type { JsonSchema, Rule } from "./json-schema.ts";
 
@@ -74,32 +74,6 @@ export const SERVICE_SCHEMA: JsonSchema = group("How clients reach the members."
       },
       LOAD_BALANCER_RULES,
     ),
-  },
-});
-
-const TLS_SECRET =
-  "The Secret with tls.crt, tls.key and ca.crt, as cert-manager writes it, in the " +
-  "ensemble's namespace.";
-
-/** `spec.tls` */
-export const TLS_SCHEMA: JsonSchema = group("Encryption of connections.", {
-  client: {
-    ...choice("Encryption of client connections; none unless set.", {
-      secretName: objectName(TLS_SECRET),
-      clientAuthentication: word(
-        "Client certificates: None, Want (verified if sent) or Need.",
-        ["None", "Want", "Need"],
-        "Need",
-      ),
-      plaintext: flag("Whether clients may also connect without encryption.", false),
-    }),
-    required: ["secretName"],
-  },
-  quorum: {
-    ...choice("Encryption between members; none unless set.", {
-      secretName: objectName(TLS_SECRET),
-    }),
-    required: ["secretName"],
   },
 });
 

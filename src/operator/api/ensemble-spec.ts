@@ -116,12 +116,15 @@ export interface ProbeSpec {
 }
 
 export interface TlsSpec {
-  readonly client?: ClientTlsSpec;
+  readonly enabled?: boolean;
+  readonly client?: ClientTlsRules & { readonly secretName?: string };
   readonly quorum?: { readonly secretName: string };
+  readonly dnsNames: readonly string[];
+  readonly caGeneration: number;
+  readonly overlapSeconds: number;
 }
 
-export interface ClientTlsSpec {
-  readonly secretName: string;
+export interface ClientTlsRules {
   readonly clientAuthentication: "None" | "Want" | "Need";
   readonly plaintext: boolean;
 }

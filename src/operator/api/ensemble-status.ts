@@ -3,6 +3,7 @@
  * every field; conditions and their reasons are in `conditions.ts`.
  */
 import type { Condition } from "./conditions.ts";
+import type { ClientTlsRules } from "./ensemble-spec.ts";
 
 /** The state that the operator has observed. */
 export interface EnsembleStatus {
@@ -15,6 +16,7 @@ export interface EnsembleStatus {
   readonly firstId?: number;
   readonly importedServers?: readonly ImportedServerStatus[];
   readonly recovery?: RecoveryStatus;
+  readonly tls?: TlsStatus;
   readonly replicas?: number;
   readonly readyReplicas?: number;
   readonly memberSummary?: string;
@@ -26,6 +28,16 @@ export interface EnsembleStatus {
   readonly volumeSizes?: VolumeSizesStatus;
   readonly members?: readonly MemberStatus[];
   readonly conditions?: readonly Condition[];
+}
+
+/** The stages from no TLS between members to nothing else, in order. */
+export const TLS_STAGES = ["Off", "Accepting", "Dialling", "Required"] as const;
+export type TlsStage = (typeof TLS_STAGES)[number];
+
+/** The TLS that members are told to use. */
+export interface TlsStatus extends ClientTlsRules {
+  readonly enabled: boolean;
+  readonly stage: TlsStage;
 }
 
 /** A server of the ensemble that is imported. */

@@ -21,6 +21,7 @@ const OPERATOR_KEYS: readonly string[] = [
   "ensemble.id",
   "ensemble.joiners",
   "ensemble.operatorDigest",
+  "ensemble.ssl.required",
   "peerType",
   "quorumListenOnAllIPs",
   "standaloneEnabled",
@@ -38,7 +39,7 @@ interface Door {
   readonly isOpen: (value: string, config: Config) => boolean;
 }
 
-const NO_STORES = "because the operator gives its members no certificates yet";
+const NO_STORES = "because members get certificates only by spec.tls";
 const METRICS_TLS = /^metricsProvider\.(?:httpsPort$|ssl\.)/u;
 
 const DOORS: readonly Door[] = [

@@ -5,7 +5,8 @@
  * its values have no single type.
  */
 import { METRICS_SCHEMA, NETWORK_POLICY_SCHEMA } from "./access-schema.ts";
-import { SERVICE_SCHEMA, TLS_SCHEMA } from "./access-schema.ts";
+import { SERVICE_SCHEMA } from "./access-schema.ts";
+import { TLS_SCHEMA } from "./tls-schema.ts";
 import { MOMENT_FIELDS, MOMENT_RULES } from "./backup-schemas.ts";
 import { choice, flag, group, objectName, whole } from "./json-schema.ts";
 import type { JsonSchema } from "./json-schema.ts";

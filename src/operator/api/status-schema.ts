@@ -6,6 +6,7 @@
 import { CONDITIONS } from "./conditions.ts";
 import type { JsonSchema } from "./json-schema.ts";
 import { RECOVERY_STATUS } from "./recovery-schema.ts";
+import { TLS_STATUS } from "./tls-schema.ts";
 import { QUANTITY_LENGTH_MAX } from "./storage-schema.ts";
 
 const MEMBERS_MAX = 198;
@@ -153,6 +154,7 @@ export const STATUS_SCHEMA: JsonSchema = {
       "x-kubernetes-list-map-keys": ["id"],
     },
     recovery: RECOVERY_STATUS,
+    tls: TLS_STATUS,
     replicas: int32("Voting members that exist."),
     readyReplicas: int32("Voting members that serve."),
     memberSummary: line("Members that serve, and members in the spec, such as 3/3."),

@@ -14,6 +14,7 @@ import {
   identityArgs,
   recipientArgs,
 } from "./backup-pods.ts";
+import { archiverTlsArgs, dialsTls } from "./tls.ts";
 
 /** An object for backups that owns others. */
 export interface BackupOwner<Spec> {
@@ -58,6 +59,7 @@ export function buildArchiver(
     "archive",
     location,
     ...["--server", clientAddress(ensemble)],
+    ...archiverTlsArgs(ensemble),
     ...["--schedule", spec.schedule, "--time-zone", spec.timeZone],
     ...["--base-after", String(spec.baseAfter)],
     ...["--health-port", String(BACKUP_PORT)],
@@ -66,7 +68,7 @@ export function buildArchiver(
     ...recipientArgs(store.spec),
   ];
   const { resources } = spec;
-  const pod = { ensemble, image, instance, store, args, resources };
+  const pod = { ensemble, image, instance, store, args, resources, hasTls: dialsTls(ensemble) };
   const replicas = spec.suspended ? 0 : 1;
   return buildDeployment(owner, instance, replicas, {
     ...pod,
@@ -83,13 +85,14 @@ export function buildBackupJob(
   const instance = `${owner.name}-backup`;
   const args = (location: string): string[] => [
     ...["backup", "create", location, "--server", clientAddress(ensemble)],
+    ...archiverTlsArgs(ensemble),
     // Kubernetes shows the content of this file in the status of the pod.
     ...["--report", "/dev/termination-log"],
     // Another id than that of the archiver, which may run at the same time.
     ...["--id", "901"],
     ...recipientArgs(store.spec),
   ];
-  const pod = { ensemble, image, instance, store, args };
+  const pod = { ensemble, image, instance, store, args, hasTls: dialsTls(ensemble) };
   return {
     apiVersion: "batch/v1",
     kind: "Job",

@@ -5,6 +5,7 @@
 import type { StoreSpec } from "../api/backup-objects.ts";
 import type { Ensemble } from "../api/ensemble.ts";
 import { CONTAINER_SECURITY, podSecurity } from "./pod-template.ts";
+import { TLS_MOUNT, tlsVolume } from "./tls.ts";
 
 /** Label of pods that archive an ensemble; its value is the name of the `Ensemble`. */
 export const ARCHIVES_LABEL = "ensemble.dev/archives";
@@ -41,6 +42,8 @@ export interface BackupPodOptions {
   readonly resources?: object | undefined;
   /** The Secret with the private key of an encrypted archive. */
   readonly identitySecretName?: string | undefined;
+  /** Whether the pod gets the members' certificates. @default false */
+  readonly hasTls?: boolean;
   /** Whether the pod answers at `BACKUP_PORT`. */
   readonly isServing: boolean;
 }
@@ -74,7 +77,12 @@ export function buildBackupPod(options: BackupPodOptions): object {
       ...(store.spec.volume === undefined ? {} : { affinity: together(store.name) }),
       tolerations: podTemplate.tolerations,
       containers: [buildContainer(options)],
-      volumes: [...storeVolumes(store.spec), ...identityVolumes(options), WORK],
+      volumes: [
+        ...storeVolumes(store.spec),
+        ...identityVolumes(options),
+        ...(options.hasTls === true ? [tlsVolume(ensemble)] : []),
+        WORK,
+      ],
     },
   };
 }
@@ -107,6 +115,7 @@ function buildContainer(options: BackupPodOptions): object {
       ...identityVolumes(options).map(() => {
         return { name: "identity", mountPath: IDENTITY_FOLDER, readOnly: true };
       }),
+      ...(options.hasTls === true ? [TLS_MOUNT] : []),
       { name: "work", mountPath: WORK_FOLDER },
       { name: "work", mountPath: "/tmp", subPath: "tmp" },
     ],

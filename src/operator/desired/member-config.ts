@@ -21,6 +21,7 @@ import type { KubeObject, Owner } from "./child.ts";
 import { serverLine } from "./member-names.ts";
 import type { MemberRole } from "./member-names.ts";
 import { DATA_FOLDER, LOG_FOLDER } from "./pod-template.ts";
+import { tlsSettings } from "./tls.ts";
 
 /** The identities that members must know: their ensemble's and its operator's. */
 export interface EnsembleIdentity {
@@ -64,6 +65,7 @@ export function renderMemberSettings(
       quorumListenOnAllIPs: "true",
       reconfigEnabled: "true",
       standaloneEnabled: "false",
+      ...tlsSettings(ensemble),
     },
   );
   const lines = renderSettings(settings).sort();

@@ -3,11 +3,12 @@
  * standard, write only to their volumes and /tmp, and have no token for the API server.
  */
 import type { Ensemble } from "../api/ensemble.ts";
-import type { EnsembleSpec, ProbeSpec } from "../api/ensemble-spec.ts";
+import type { ProbeSpec } from "../api/ensemble-spec.ts";
 import { isLeaderServing } from "../member-settings.ts";
 import { CLIENT_PORT, MEMBER_PORTS, memberLabels } from "./child.ts";
 import type { Labels } from "./child.ts";
 import { serviceAccountName } from "./identity.ts";
+import { TLS_MOUNT, tlsStageOf, tlsVolume } from "./tls.ts";
 
 /** The operator's decisions about pods. */
 export interface PodOptions {
@@ -71,10 +72,11 @@ export function buildPodTemplate(ensemble: Ensemble, options: PodOptions): objec
         priorityClassName: podTemplate.priorityClassName,
         runtimeClassName: podTemplate.runtimeClassName,
       }),
-      containers: [buildContainer(ensemble.spec, options)],
+      containers: [buildContainer(ensemble, options)],
       volumes: [
         { name: "config", configMap: { name: options.configMapName } },
         { name: "tmp", emptyDir: {} },
+        ...(tlsStageOf(ensemble) === "Off" ? [] : [tlsVolume(ensemble)]),
       ],
     },
   };
@@ -99,7 +101,8 @@ export const CONTAINER_SECURITY = {
   capabilities: { drop: ["ALL"] },
 } as const;
 
-function buildContainer(spec: EnsembleSpec, options: PodOptions): object {
+function buildContainer(ensemble: Ensemble, options: PodOptions): object {
+  const { spec } = ensemble;
   const { image, args, clientPort = CLIENT_PORT } = options;
   const { probes, resources, storage } = spec;
   const ports = { client: clientPort, ...MEMBER_PORTS };
@@ -127,6 +130,7 @@ function buildContainer(spec: EnsembleSpec, options: PodOptions): object {
       { name: "data", mountPath: DATA_FOLDER },
       ...(storage.logVolume === undefined ? [] : [{ name: "log", mountPath: LOG_FOLDER }]),
       { name: "tmp", mountPath: "/tmp" },
+      ...(tlsStageOf(ensemble) === "Off" ? [] : [TLS_MOUNT]),
     ],
   };
 }

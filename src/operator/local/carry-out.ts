@@ -53,6 +53,10 @@ export async function carryOut(
     case "deleteClaim":
       return folder.deleteClaim(action.sid, action.uid);
     // The planner never chooses the following actions for what is observed here.
+    case "recordTls":
+    case "createAuthority":
+    case "createStores":
+    case "changeStores":
     case "takeOver":
     case "markClaim":
     case "growClaim":

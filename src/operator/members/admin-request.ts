@@ -5,6 +5,8 @@
  */
 import { request as sendRequest } from "node:http";
 import type { IncomingMessage } from "node:http";
+import { request as sendSecureRequest } from "node:https";
+import type { TlsOptions } from "../../client/index.ts";
 import { MemberError } from "./member-error.ts";
 
 /** A request to an admin server. */
@@ -13,6 +15,8 @@ export interface AdminRequest {
   /** Without scheme: host, port, path and query. */
   readonly url: string;
   readonly headers?: Readonly<Record<string, string>>;
+  /** Absent for plain HTTP. */
+  readonly tls?: TlsOptions | undefined;
   /** Aborts the request. */
   readonly signal: AbortSignal;
 }
@@ -40,13 +44,15 @@ export async function askAdmin(request: AdminRequest): Promise<AdminAnswer> {
 }
 
 /** Follows no redirects: members never redirect, and credentials must not go anywhere else. */
-async function send({ method, url, headers, signal }: AdminRequest): Promise<IncomingMessage> {
+async function send({ url, tls, ...rest }: AdminRequest): Promise<IncomingMessage> {
   return new Promise((resolve, reject) => {
     // Without an agent the connection is for this request alone.
-    sendRequest(`http://${url}`, { method, headers, signal, agent: false })
-      .on("response", resolve)
-      .on("error", reject)
-      .end();
+    const options = { ...rest, ...tls, agent: false };
+    const request =
+      tls === undefined
+        ? sendRequest(`http://${url}`, options)
+        : sendSecureRequest(`https://${url}`, options);
+    request.on("response", resolve).on("error", reject).end();
   });
 }
 

@@ -3,7 +3,9 @@
  * without servers. Implementations have their own time-outs and end soon after `signal` aborts.
  * They treat an answer as the claim of one member, not as a fact.
  */
+import type { TlsOptions } from "../../client/index.ts";
 import type { Ensemble } from "../api/index.ts";
+import type { TlsUse } from "../desired/tls.ts";
 import type {
   ImportReading,
   ImportedServer,
@@ -29,6 +31,8 @@ export interface EnsembleTarget {
   readonly adminPassword: string;
   /** The client port of a member that is admitted. @default the port of a new ensemble */
   readonly clientPort?: number;
+  /** The stores that protect that password; absent unless all members accept TLS. */
+  readonly tls?: Readonly<Record<TlsUse, TlsOptions>> | undefined;
   /** The servers of another ensemble, while they are taken over. */
   readonly imported: ImportedTarget | null;
 }

@@ -3,6 +3,7 @@
  * invalid field makes the whole answer invalid.
  */
 import type { DiskProblem, ReportedSettings } from "../plan/ensemble-observed.ts";
+import type { Fingerprints, ReportedTls } from "../plan/tls-observed.ts";
 import { MemberError } from "./member-error.ts";
 
 /** The state that a member reports about itself. */
@@ -18,6 +19,7 @@ export interface MemberState {
   readonly diskProblem: DiskProblem | null;
   /** Undefined if it does not report them, like servers of an earlier version. */
   readonly settings?: ReportedSettings | undefined;
+  readonly tls?: ReportedTls | undefined;
   /**
    * On a leader: how many transactions each synchronised learner is behind, by id. Null for a
    * server that does not report this, such as a ZooKeeper server.
@@ -47,6 +49,7 @@ export function parseMemberState(body: Fields): MemberState {
     ensembleUid: readText(body, "ensemble_id"),
     diskProblem: readDiskProblem(body),
     settings: readReportedSettings(body),
+    tls: readReportedTls(body),
     learnerLags: readLearnerLags(body),
   };
 }
@@ -70,14 +73,38 @@ function readVoters(body: Fields): number[] | null {
 const VOTERS_MAX = 255;
 
 function readReportedSettings(body: Fields): ReportedSettings | undefined {
-  const settings = body["settings"];
-  if (settings === undefined || settings === null) return undefined;
-  if (typeof settings !== "object") fail("settings");
-  const fields = settings as Fields;
+  const fields = readGroup(body, "settings");
+  if (fields === null) return undefined;
   const awaiting = fields["awaiting_restart"];
   if (!Array.isArray(awaiting)) fail("settings");
   const digest = readText(fields, "digest") ?? fail("settings");
   return { digest, awaitsRestart: awaiting.length > 0 };
+}
+
+function readReportedTls(body: Fields): ReportedTls | undefined {
+  const tls = readGroup(body, "tls");
+  if (tls === null) return undefined;
+  const dials = tls["ssl_quorum"] === true;
+  const open = dials ? "Dialling" : "Accepting";
+  const closed = dials ? "Required" : "Off";
+  return {
+    stage: tls["port_unification"] === true ? open : closed,
+    plainLinks: readNumber(tls, "plain_links"),
+    loaded: { quorum: readFingerprints(tls, "quorum"), client: readFingerprints(tls, "client") },
+  };
+}
+
+function readFingerprints(tls: Fields, use: string): Fingerprints | null {
+  const fields = readGroup(tls, use);
+  if (fields === null) return null;
+  const { trusted } = fields;
+  if (!Array.isArray(trusted) || !trusted.every((one) => typeof one === "string")) fail("tls");
+  return { certificate: readText(fields, "certificate") ?? fail("tls"), trusted };
+}
+
+function readGroup(fields: Fields, name: string): Fields | null {
+  const value = fields[name] ?? null;
+  return typeof value === "object" ? (value as Fields | null) : fail(name);
 }
 
 function readLearnerLags(body: Fields): Map<number, number> {

@@ -4,7 +4,12 @@
  * rare and share no state.
  */
 import { connect, fixedSession } from "../../client/index.ts";
-import type { EnsembleClient, EnsembleConfig, MembershipChange } from "../../client/index.ts";
+import type {
+  EnsembleClient,
+  EnsembleConfig,
+  MembershipChange,
+  TlsOptions,
+} from "../../client/index.ts";
 import { parseQuorumConfig } from "../../wire/index.ts";
 import type { ServerRole } from "../../wire/index.ts";
 import type { Membership } from "../plan/ensemble-observed.ts";
@@ -15,6 +20,7 @@ export interface EnsembleAccess {
   readonly servers: string;
   /** The operator's credentials: `user:password` for each identity. */
   readonly credentials: readonly string[];
+  readonly tls?: TlsOptions | undefined;
   /** Time limit for the connection. */
   readonly timeoutMs: number;
   /** Aborts the connection attempt and all requests. */
@@ -68,9 +74,10 @@ async function useClient<T>(
 }
 
 async function reach(access: EnsembleAccess): Promise<EnsembleClient> {
-  const { servers, credentials, timeoutMs, signal } = access;
+  const { servers, credentials, tls, timeoutMs, signal } = access;
   return connect(servers, {
     ...fixedSession,
+    ...(tls === undefined ? {} : { tls }),
     sessionTimeoutMs: SESSION_TIMEOUT_MS,
     firstConnectTimeoutMs: timeoutMs,
     connectTimeoutMs: timeoutMs,

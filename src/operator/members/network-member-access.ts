@@ -1,12 +1,14 @@
 /**
  * Reaches the members of an ensemble over the network: their admin servers over HTTP, and the
  * ensemble as a client. Members are addressed by the IP addresses of their pods, so that nothing
- * waits for a name service.
+ * waits for a name service. Requests with the password use TLS if the members have it. Reports
+ * never do, because the operator needs them to replace certificates that no longer work.
  */
 import { ZkError } from "../../client/index.ts";
 import type { MembershipChange } from "../../client/index.ts";
 import { CLIENT_PORT, MEMBER_PORTS } from "../desired/child.ts";
-import { serverLine } from "../desired/member-names.ts";
+import { memberHost, serverLine } from "../desired/member-names.ts";
+import { requiredHost } from "../desired/tls.ts";
 import { OperatorError } from "../operator-error.ts";
 import type { ImportReading, Membership, ObservedReport } from "../plan/ensemble-observed.ts";
 import type { EnsembleTarget, ImportSource, MemberAccess, MemberTarget } from "./member-access.ts";
@@ -145,12 +147,14 @@ export class NetworkMemberAccess implements MemberAccess {
     to: number,
     signal: AbortSignal,
   ): Promise<AdminAnswer> {
+    const { ensemble, tls } = target;
     try {
       return await withLimit(signal, CHANGE_TIMEOUT_MS, (limited) =>
         askAdmin({
           method: "POST",
           url: this.#adminUrl(target, leader, `transfer_leadership?target=${to}`),
           headers: { authorization: `digest ${operatorCredentials(target.adminPassword)}` },
+          tls: tls && { ...tls.quorum, servername: memberHost(ensemble, leader.sid) },
           signal: limited,
         }),
       );
@@ -213,7 +217,7 @@ export class NetworkMemberAccess implements MemberAccess {
 
   #accessTo(
     servers: readonly string[],
-    { imported, adminPassword }: EnsembleTarget,
+    { ensemble, imported, adminPassword, tls }: EnsembleTarget,
     timeoutMs: number,
     signal: AbortSignal,
   ): EnsembleAccess {
@@ -221,6 +225,7 @@ export class NetworkMemberAccess implements MemberAccess {
     return {
       servers: servers.join(","),
       credentials: credentials.filter((one) => one !== null),
+      tls: tls && { ...tls.client, servername: requiredHost(ensemble, "client") },
       timeoutMs,
       signal,
     };

@@ -4,6 +4,7 @@
  * changes only if its meaning does.
  */
 import type { ConditionType, ReasonOf } from "../api/conditions.ts";
+import { planCertificates } from "./certificates.ts";
 import type { EnsembleStep } from "./ensemble-action.ts";
 import type {
   ClaimGrowth,
@@ -30,6 +31,7 @@ import { describeImport } from "./import-condition.ts";
 import { describeRecovery } from "./recover.ts";
 import { outdatedMembers } from "./roll.ts";
 import { membersToReload } from "./settings.ts";
+import { planTlsStage } from "./tls-stages.ts";
 
 /** The reason and message of a condition. */
 export interface ConditionFact<T extends ConditionType = ConditionType> {
@@ -67,6 +69,7 @@ export function describeConditions(
     QuorumAvailable: describeQuorum(view),
     ScaleAllowed: describeScaleGate(view),
     ConfigurationInSync: describeConfiguration(view),
+    TlsInSync: describeTls(view),
     Imported: describeImport(view),
     Recovered: describeRecovery(view),
   };
@@ -114,6 +117,8 @@ function describeReady(view: EnsembleView): ConditionFact<"Ready"> {
   }
   const step = planVolumes(view);
   if (step !== null) return { reason: "VolumesDiffer", message: step.reason };
+  const switching = planTlsStage(view);
+  if (switching !== null) return { reason: "TlsDiffers", message: switching.reason };
   return { reason: "AsWanted", message: "The ensemble matches the spec" };
 }
 
@@ -135,7 +140,7 @@ function describeDegraded(view: EnsembleView, step: EnsembleStep): ConditionFact
     const message = `${nameMembers(view, unhealthy)} should serve, but do not`;
     return { reason: "MemberUnavailable", message };
   }
-  return { reason: "AsExpected", message: "Nothing is known to be broken" };
+  return findUnusable(view) ?? { reason: "AsExpected", message: "Nothing is known to be broken" };
 }
 
 /** Returns the worst problem that members, pods or claims report; null if there is none. */
@@ -244,6 +249,30 @@ function describeConfiguration(view: EnsembleView): ConditionFact<"Configuration
     return { reason: "ReloadPending", message };
   }
   return { reason: "InSync", message: "Every member runs with the settings of the spec" };
+}
+
+function describeTls(view: EnsembleView): ConditionFact<"TlsInSync"> {
+  const unusable = findUnusable(view);
+  if (unusable !== null) return unusable;
+  const switching = planTlsStage(view);
+  if (switching !== null) return { reason: "Switching", message: switching.reason };
+  const { stage = "Off" } = view.observed.recorded.tls ?? {};
+  const isOn = view.wanted.tls?.asked ?? stage !== "Off";
+  if (stage !== (isOn ? "Required" : "Off")) {
+    return { reason: "Switching", message: "TLS changes when the ensemble is running" };
+  }
+  if (!isOn) return { reason: "Off", message: "Members use no TLS: see spec.tls.enabled" };
+  const step = planCertificates(view);
+  if (step === null) return { reason: "InSync", message: "Members use TLS" };
+  const reason = step.action.kind === "none" ? "AwaitingClients" : "Rotating";
+  return { reason, message: step.reason };
+}
+
+function findUnusable({
+  observed,
+}: EnsembleView): (ConditionFact<"TlsInSync"> & ConditionFact<"Degraded">) | null {
+  const { problems = [] } = observed.certificates ?? {};
+  return problems.length === 0 ? null : { reason: "SecretUnusable", message: problems.join("; ") };
 }
 
 function unhealthyMembers(view: EnsembleView): number[] {

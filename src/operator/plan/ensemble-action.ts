@@ -9,6 +9,8 @@
  * or outdated is refused.
  */
 import type { ReasonOf } from "../api/conditions.ts";
+import type { TlsStatus } from "../api/ensemble-status.ts";
+import type { TlsUse } from "../desired/tls.ts";
 import type { Component, ImportedServer, Sizes } from "./ensemble-observed.ts";
 
 /** The reason for deleting a pod, for an Event. The StatefulSet recreates the pod. */
@@ -29,6 +31,22 @@ export interface Newcomer {
   readonly sid: number;
   readonly role: "participant" | "observer";
 }
+
+/** A write to one of the operator's Secrets for TLS. */
+export type CertificateAction =
+  /** Create the ensemble's own authority, or replace it. Members do not notice that yet. */
+  | { readonly kind: "createAuthority" }
+  /** Fill the members' Secret from the sources. */
+  | { readonly kind: "createStores" }
+  /**
+   * Add the source's authorities, take its certificate (from the same authority or another), or
+   * drop all other authorities.
+   */
+  | {
+      readonly kind: "changeStores";
+      readonly use: TlsUse;
+      readonly change: "trust" | "renew" | "switch" | "distrust";
+    };
 
 /** The action to carry out next. */
 export type EnsembleAction =
@@ -71,6 +89,9 @@ export type EnsembleAction =
   | { readonly kind: "recordRunning" }
   /** Record how many pods each set must have. */
   | { readonly kind: "recordSizes"; readonly sizes: Sizes }
+  /** Record the TLS that members must use. */
+  | { readonly kind: "recordTls"; readonly tls: TlsStatus }
+  | CertificateAction
   /** Create or update all children as the specification wants them, with these sizes. */
   | { readonly kind: "applyChildren"; readonly sizes: Sizes; readonly isFounding: boolean }
   | {

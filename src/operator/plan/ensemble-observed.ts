@@ -9,6 +9,8 @@
  * servers.
  */
 import type { ReasonOf } from "../api/conditions.ts";
+import type { TlsStatus } from "../api/ensemble-status.ts";
+import type { ObservedCertificates, ReportedTls } from "./tls-observed.ts";
 
 /** The two sets of pods. */
 export type Component = "members" | "observers";
@@ -76,6 +78,8 @@ export interface Recorded {
   readonly imported: readonly ImportedServer[];
   /** The last recovery, even after it is complete; null if there never was one. */
   readonly recovery: RecordedRecovery | null;
+  /** Absent for an ensemble that never had a choice of TLS. */
+  readonly tls?: TlsStatus | undefined;
 }
 
 /** The objects that the operator creates for the members, apart from pods and volumes. */
@@ -119,6 +123,8 @@ export interface ObservedPod {
   readonly isOrphan?: boolean;
   /** Whether it matches what the StatefulSet would create now. */
   readonly isCurrent: boolean;
+  /** Whether it mounts the Secret with the certificates. */
+  readonly hasCertificates?: boolean;
   /** Whether Kubernetes sends clients to it. */
   readonly isReady: boolean;
   /** Restarts of its container. */
@@ -191,6 +197,8 @@ export interface ObservedReport {
   readonly diskProblem: DiskProblem | null;
   /** Absent if it does not report them. */
   readonly settings?: ReportedSettings | undefined;
+  /** Absent while it starts, and for a version without TLS between members. */
+  readonly tls?: ReportedTls | undefined;
 }
 
 /** One member as it is now. */
@@ -222,4 +230,6 @@ export interface EnsembleObserved {
   readonly failedHandOvers: number;
   /** What can be imported; null once anything was created, or if no import is requested. */
   readonly importable: ImportReading | null;
+  /** Absent if the ensemble neither has TLS nor will get it. */
+  readonly certificates?: ObservedCertificates | undefined;
 }

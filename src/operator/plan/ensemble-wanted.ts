@@ -2,6 +2,7 @@
  * The parts of a specification that the planner of whole ensembles needs. The form of pods is not
  * one of them: the adapter builds the pods, and reports which of them are out of date.
  */
+import type { ClientTlsRules } from "../api/ensemble-spec.ts";
 
 /** The policy for volumes that no member uses any more. */
 export type Retention = "Retain" | "Delete";
@@ -26,6 +27,18 @@ export interface WantedRestore {
   readonly zxid: bigint;
   /** The identity of the ensemble whose data it replaces; null for a new ensemble. */
   readonly ensembleUid: string | null;
+}
+
+/** The wanted TLS. */
+export interface WantedTls {
+  /** Null if the specification asks neither for TLS nor against it. */
+  readonly asked: boolean | null;
+  /** The choice for a new ensemble then. Members of an unknown image must first report support. */
+  readonly preset: "on" | "ifSupported" | "off";
+  readonly clients: ClientTlsRules;
+  readonly caGeneration: number;
+  /** The time that clients get for each step from one authority to the next. */
+  readonly overlapMs: number;
 }
 
 /** The wanted state of an ensemble. */
@@ -53,5 +66,7 @@ export interface EnsembleWanted {
   readonly restore?: WantedRestore | null;
   /** Null while there is nothing to recover. */
   readonly recovery: RecoveryConsent | null;
+  /** Absent where the adapter offers no TLS. */
+  readonly tls?: WantedTls;
   readonly retention: { readonly whenScaled: Retention; readonly whenDeleted: Retention };
 }

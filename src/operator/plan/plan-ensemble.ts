@@ -16,8 +16,10 @@
  * 5. Without a quorum, nothing that may hold data is changed, except that volumes may grow.
  * 6. A permanently lost quorum is given up, or data replaced by a backup, only with the user's
  *    consent to exactly that loss. All members have ended before one of them continues alone.
+ * 7. While TLS or an authority changes, any two members can connect to each other.
  */
 import { findUnmarked } from "./adopt.ts";
+import { planCertificates } from "./certificates.ts";
 import { planChildren, planSizes } from "./children.ts";
 import type { EnsembleStep } from "./ensemble-action.ts";
 import type { EnsembleObserved } from "./ensemble-observed.ts";
@@ -40,6 +42,7 @@ import { planRestore } from "./restore.ts";
 import { planDeletion, planRetirement } from "./retire.ts";
 import { planReplacement, planRoll } from "./roll.ts";
 import { planSizeCorrection, planScaling, planShrinking } from "./scale.ts";
+import { planTlsBeginning, planTlsStage } from "./tls-stages.ts";
 
 /** A part of the planner: returns a step if it has one to ask for. */
 type Part = (view: EnsembleView) => EnsembleStep | null;
@@ -108,11 +111,25 @@ export function planEnsemble(wanted: EnsembleWanted, observed: EnsembleObserved)
   if (wanted.isDeleted) return planDeletion(view);
   const { phase } = observed.recorded;
   const step = wanted.isPaused ? PAUSED : planPhase(view);
-  const isIdle = step.action.kind === "wait" || step.action.kind === "none";
-  if (phase !== "Running" || !isIdle) return step;
+  if (phase === null || !isIdle(step)) return step;
   // Marks on claims only record facts, so they are made when nothing else can be done.
-  const marking = findUnmarked(view);
-  return marking === null ? step : { ...step, action: marking };
+  const marking = phase === "Running" ? findUnmarked(view) : null;
+  if (marking !== null) return { ...step, action: marking };
+  return wanted.isPaused ? step : withTls(view, step);
+}
+
+/**
+ * Changes TLS when nothing else can be done. So a Secret that cannot be written holds up no repair,
+ * and a repair that waits holds up no renewal.
+ */
+function withTls(view: EnsembleView, idle: EnsembleStep): EnsembleStep {
+  const steps = [idle, planCertificates(view), planTlsStage(view)].filter((step) => step !== null);
+  const waiting = steps.find(({ action }) => action.kind === "wait");
+  return steps.find((step) => !isIdle(step)) ?? waiting ?? idle;
+}
+
+function isIdle({ action }: EnsembleStep): boolean {
+  return action.kind === "wait" || action.kind === "none";
 }
 
 const PAUSED: EnsembleStep = {
@@ -124,7 +141,8 @@ const PAUSED: EnsembleStep = {
 function planPhase(view: EnsembleView): EnsembleStep {
   const { phase } = view.observed.recorded;
   if (phase === null) {
-    return view.wanted.import === null ? planBeginning(view) : planImportBeginning(view);
+    const begin = view.wanted.import === null ? planBeginning : planImportBeginning;
+    return planTlsBeginning(view) ?? begin(view);
   }
   for (const part of PARTS[phase]) {
     const step = part(view);

@@ -17,6 +17,7 @@ export function readRecord({ status }: Ensemble): Recorded {
     firstSid: status?.firstId ?? 1,
     imported: (status?.importedServers ?? []).map(({ id, ...rest }) => ({ sid: id, ...rest })),
     recovery: readRecovery(status?.recovery),
+    tls: status?.tls,
   };
 }
 
@@ -82,6 +83,8 @@ export function recordAfter(
       return { ...before, phase: "Running", founders: [] };
     case "recordSizes":
       return { ...before, sizes: action.sizes };
+    case "recordTls":
+      return { ...before, tls: action.tls };
     default:
       return before;
   }

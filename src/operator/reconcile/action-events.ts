@@ -1,8 +1,16 @@
 /** The Events that report the operator's own actions. */
 import type { Ensemble } from "../api/index.ts";
 import { podName } from "../desired/member-names.ts";
+import { ownAuthorityName } from "../desired/tls.ts";
 import type { EventNote, EventRecorder, KubeObject } from "../kube/index.ts";
 import type { EnsembleAction, EnsembleStep } from "../plan/ensemble-action.ts";
+
+const STORE_EVENTS = {
+  trust: ["AuthorityTrusted", "Members trust one more authority"],
+  renew: ["CertificateChanged", "Members get a new certificate"],
+  switch: ["CertificateChanged", "Members get a certificate of another authority"],
+  distrust: ["AuthorityDropped", "Members no longer trust an authority"],
+} as const;
 
 /** Records an Event about an ensemble, unless `note` is null. */
 export function tell(events: EventRecorder, object: KubeObject, note: EventNote | null): void {
@@ -69,6 +77,15 @@ function nameAction(
       return ["VolumeGrowing", `Claim ${action.name} requests a larger volume`];
     case "orphanPods":
       return ["StatefulSetReplaced", `The StatefulSet of the ${action.component} is recreated`];
+    case "recordTls":
+      if (ensemble.status?.phase === undefined) return null;
+      return ["TlsChanged", `The TLS stage is ${action.tls.stage}`];
+    case "createAuthority":
+      return ["AuthorityCreated", `Secret ${ownAuthorityName(ensemble)} has a new authority`];
+    case "createStores":
+      return STORE_EVENTS.renew;
+    case "changeStores":
+      return STORE_EVENTS[action.change];
     case "release":
       return ["Released", "The ensemble can be deleted"];
     case "applyChildren":

@@ -3,6 +3,8 @@
  * is changed or deleted only if its uid and version are still those of the observation. So if two
  * operators act, or one acts twice, the second attempt is refused.
  */
+import { assertDefined } from "../../base/index.ts";
+import { writeTlsSecret } from "../certificates/write-secrets.ts";
 import { podName } from "../desired/member-names.ts";
 import { KubeError } from "../kube/index.ts";
 import type { KubeClient } from "../kube/index.ts";
@@ -23,7 +25,6 @@ export interface CarryOutOptions {
   readonly client: KubeClient;
   readonly members: MemberAccess;
   readonly applied: AppliedChildren;
-  readonly defaultImage: string;
   readonly refusals: GrowthRefusals;
   /** The time of day. */
   readonly wallMs: number;
@@ -76,6 +77,14 @@ export async function carryOut(
     }
     case "orphanPods":
       return orphanPods(observation, action, options);
+    case "createAuthority":
+    case "createStores":
+    case "changeStores": {
+      const owner = { ensemble, uid: observation.object.metadata.uid };
+      const secrets = assertDefined(observation.tlsSecrets, "The Secrets were read");
+      const { client, wallMs: nowMs } = options;
+      return writeTlsSecret(action, { client, owner, secrets, nowMs });
+    }
     case "release":
       await removeFinalizer(options.client, observation.object);
       return;
@@ -89,7 +98,7 @@ async function applyChildren(
 ): Promise<void> {
   const { live, observed, ensemble, object } = observation;
   const { committed } = observed;
-  const context = { live, committed, defaultImage: options.defaultImage };
+  const context = { live, committed };
   const { wanted } = compareChildren(observation, context, { sizes, isFounding });
   const owner = { ensemble, uid: object.metadata.uid };
   for (const child of wanted.filter((one) => isVital(one, ensemble))) {
@@ -113,13 +122,13 @@ async function resize(
   const { committed, children } = observed;
   const { members, observers } = children.sizes;
   const sizes = { members: members ?? 0, observers: observers ?? 0 };
-  const context = { live, committed, defaultImage: options.defaultImage };
+  const context = { live, committed };
   const { wanted } = compareChildren(observation, context, {
     sizes: { ...sizes, [action.component]: action.replicas },
     isFounding: children.isFounding,
   });
   const set = live.sets[action.component];
-  for (const child of wanted) {
+  for (const child of wanted.filter((one) => isVital(one, ensemble))) {
     const isIt = child.kind === "StatefulSet" && child.metadata.name === set?.metadata.name;
     if (isIt) await putChild(child, set, owner, options);
     else if (child.kind === "ConfigMap" && action.replicas > action.fromReplicas) {

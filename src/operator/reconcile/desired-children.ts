@@ -19,6 +19,7 @@ import type { Owner, RecoveryOrder } from "../desired/index.ts";
 import { BUDGET_VOTERS_MIN } from "../desired/pod-disruption-budget.ts";
 import { LOCAL_VOLUMES } from "../desired/pod-template.ts";
 import type { MemberRole } from "../desired/member-names.ts";
+import { buildBundle } from "../desired/tls.ts";
 import type { KubeObject, Manifest } from "../kube/index.ts";
 import { operatorDigest } from "../members/operator-digest.ts";
 import type {
@@ -56,6 +57,8 @@ export interface ChildDecisions {
   readonly imported: readonly ImportedServer[];
   /** Ids of all pods that must exist. Some may not be in the membership yet. */
   readonly sids: readonly number[];
+  /** The authorities that clients must trust, in PEM; absent without TLS. */
+  readonly clientAuthorities?: string | undefined;
   /** The existing children, if any. */
   readonly live: {
     readonly configMap: KubeObject | undefined;
@@ -79,7 +82,7 @@ export function buildChildren(owner: Owner, decisions: ChildDecisions): Manifest
     configHash: settings.restartHash,
     clientPort,
   };
-  const { founders } = decisions;
+  const { founders, clientAuthorities } = decisions;
   const members = rolesOf(decisions);
   const importedLines = importedLinesOf(decisions);
   const configMap = buildConfigMap(owner, {
@@ -94,6 +97,7 @@ export function buildChildren(owner: Owner, decisions: ChildDecisions): Manifest
     ...buildServices(owner, clientPort),
     buildServiceAccount(owner),
     members.size > 0 ? configMap : withLiveMembers(configMap, decisions.live.configMap),
+    clientAuthorities === undefined ? null : buildBundle(owner, clientAuthorities),
     buildNetworkPolicy(owner),
     buildBudget(owner, decisions),
     buildStatefulSet(owner, {

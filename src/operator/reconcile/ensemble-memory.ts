@@ -2,6 +2,7 @@
  * The controller's memory of each ensemble between two reconciles. All of it can be lost at any
  * moment: it only saves calls and counts failures, and safety never depends on it.
  */
+import { KnownSecrets } from "../certificates/known-secrets.ts";
 import type { KubeObject } from "../kube/index.ts";
 import { FailedHandOvers, KnownMembership } from "../members/index.ts";
 import { hasQuorum } from "../plan/ensemble-view.ts";
@@ -19,6 +20,7 @@ export interface EnsembleMemory {
   adminPassword: string | null;
   /** The login for imported servers, once it was read. */
   importLogin: ImportLogin | null;
+  readonly tlsSecrets: KnownSecrets;
   readonly applied: AppliedChildren;
   /** The result of the operator's last write, and the versions that are known to be older. */
   written: { readonly object: KubeObject; readonly older: ReadonlySet<string> } | null;
@@ -54,6 +56,7 @@ export class EnsembleMemories {
       uid,
       adminPassword: null,
       importLogin: null,
+      tlsSecrets: new KnownSecrets(),
       applied: new AppliedChildren(),
       written: null,
       statusWrittenMs: -Infinity,

@@ -3,7 +3,11 @@
  * this ensemble count, because an object with the same name may belong to somebody else.
  */
 import type { Ensemble } from "../api/index.ts";
+import type { TlsSecrets } from "../certificates/read-secrets.ts";
+import { formatCertificates } from "../certificates/stores.ts";
 import { membersServiceName } from "../desired/child.ts";
+import { configMapName } from "../desired/index.ts";
+import { bundleName } from "../desired/tls.ts";
 import type { KubeClient, KubeObject, Manifest, ResourceType } from "../kube/index.ts";
 import type { Membership, Sizes } from "../plan/ensemble-observed.ts";
 import { sidsOf } from "../plan/ensemble-view.ts";
@@ -30,6 +34,10 @@ export interface Subject {
   readonly importLogin: ImportLogin | null;
   /** Archived data that is ready for the members; null if there is none. */
   readonly restore: WantedRestore | null;
+  /** Null if the ensemble neither has TLS nor will get it. */
+  readonly tlsSecrets: TlsSecrets | null;
+  /** The image of members, unless the specification names one. */
+  readonly defaultImage: string;
 }
 
 /** The existing children. */
@@ -43,8 +51,6 @@ export interface LiveChildren {
 export interface ChildContext {
   readonly live: LiveChildren;
   readonly committed: Membership | null;
-  /** The image of members, unless the specification names one. */
-  readonly defaultImage: string;
 }
 
 /**
@@ -67,13 +73,16 @@ export async function readChildren(
     await get(CONFIG_MAP, "-config"),
   ];
   const lists = await Promise.all(OPTIONAL_CHILDREN.map((type) => cached.list(type, name)));
-  return { sets: { members, observers }, configMap, optional: lists.flat().filter(isChild) };
+  const bundle = await cached.get(CONFIG_MAP, { ...name, name: bundleName(owner.ensemble) });
+  const optional = [...lists.flat(), bundle].filter(isChild);
+  return { sets: { members, observers }, configMap, optional };
 }
 
 /** Whether members need a child to run. `keepOptional()` takes care of all others. */
 export function isVital({ kind, metadata }: Manifest, ensemble: Ensemble): boolean {
   const isNames = kind === "Service" && metadata.name === membersServiceName(ensemble);
-  return kind === STATEFUL_SET.kind || kind === CONFIG_MAP.kind || isNames;
+  const isSettings = kind === CONFIG_MAP.kind && metadata.name === configMapName(ensemble);
+  return kind === STATEFUL_SET.kind || isSettings || isNames;
 }
 
 /**
@@ -104,10 +113,11 @@ export interface ComparedChildren {
 /** Compares the existing children with the wanted ones. */
 export function compareChildren(
   subject: Subject,
-  { live, committed, defaultImage }: ChildContext,
+  { live, committed }: ChildContext,
   decisions: { readonly sizes: Sizes; readonly isFounding: boolean },
 ): ComparedChildren {
-  const { ensemble, object, adminPassword } = subject;
+  const { ensemble, object, adminPassword, defaultImage } = subject;
+  const trusted = subject.tlsSecrets?.mounted?.client.trusted;
   const { ensembleUid, founders, firstSid, phase, imported, recovery } = readRecord(ensemble);
   if (ensembleUid === null || adminPassword === null) return { wanted: [], surplus: [] };
   const wanted = buildChildren(
@@ -124,6 +134,7 @@ export function compareChildren(
       recovery,
       isRecovering: phase === "Recovering",
       imported: phase === "Importing" ? imported : [],
+      clientAuthorities: trusted && formatCertificates(trusted),
       sids: sidsOf(decisions.sizes, firstSid),
       live: {
         configMap: live.configMap,
@@ -134,9 +145,9 @@ export function compareChildren(
   );
   const isWanted = ({ kind, metadata }: KubeObject): boolean =>
     wanted.some((child) => child.kind === kind && child.metadata.name === metadata.name);
-  // An object without an owner may be somebody's copy.
+  // An object without an owner may be somebody's copy. Pods of clients may mount the bundle.
   const isSurplus = (child: KubeObject): boolean =>
-    !isWanted(child) && isOwnedBy(child, object.metadata.uid);
+    !isWanted(child) && child.kind !== CONFIG_MAP.kind && isOwnedBy(child, object.metadata.uid);
   return { wanted, surplus: live.optional.filter(isSurplus) };
 }
 

@@ -3,6 +3,7 @@
  * server, fields may be missing: a new pod has hardly any status.
  */
 import { MEMBER_CONTAINER } from "../desired/pod-template.ts";
+import { TLS_MOUNT } from "../desired/tls.ts";
 import type { KubeObject } from "../kube/index.ts";
 import type { ObservedClaim, ObservedPod, PodTrouble } from "../plan/ensemble-observed.ts";
 import { labelsOf } from "./cluster-reader.ts";
@@ -68,6 +69,7 @@ export function observePod(
     state: isBeingDeleted(pod) ? "terminating" : isRunning ? "running" : "pending",
     isOrphan: isOrphan(pod, set),
     isCurrent: labelsOf(pod.metadata)["controller-revision-hash"] === revision,
+    hasCertificates: hasCertificates(pod),
     isReady: conditionOf(status, "Ready")?.status === "True",
     restarts: memberStatusOf(status)?.restartCount ?? 0,
     trouble: troubleOf(status),
@@ -175,4 +177,10 @@ function troubleOf(status: PodStatus): PodTrouble | null {
   const reason = state?.waiting?.reason ?? "";
   if (IMAGE_REASONS.has(reason)) return "imageUnavailable";
   return reason === "CrashLoopBackOff" ? "crashLooping" : null;
+}
+
+/** Whether a pod mounts the members' Secret. */
+export function hasCertificates(pod: KubeObject): boolean {
+  const spec = pod["spec"] as { readonly volumes?: readonly { name: string }[] } | undefined;
+  return spec?.volumes?.some(({ name }) => name === TLS_MOUNT.name) ?? false;
 }

@@ -3,6 +3,8 @@
  * and decides nothing.
  */
 import type { Ensemble } from "../api/index.ts";
+import { observeCertificates } from "../certificates/observe-tls.ts";
+import { tlsOptionsOf } from "../certificates/stores.ts";
 import { memberIdOf, renderMemberSettings } from "../desired/index.ts";
 import type { KubeObject } from "../kube/index.ts";
 import { operatorDigest } from "../members/operator-digest.ts";
@@ -21,7 +23,7 @@ import { isFoundingMap } from "./desired-children.ts";
 import { areCurrent, compareAtRest, readChildren } from "./live-children.ts";
 import type { ComparedChildren, LiveChildren, Subject } from "./live-children.ts";
 import type { EnsembleTarget, MemberAccess } from "../members/member-access.ts";
-import { observeClaim, observePod, observeSet, podIpOf } from "./observe-pods.ts";
+import { hasCertificates, observeClaim, observePod, observeSet, podIpOf } from "./observe-pods.ts";
 import type { ObservedSet } from "./observe-pods.ts";
 import type { GrowthRefusals } from "./growth-refusals.ts";
 import { readRecord } from "../plan/record.ts";
@@ -38,7 +40,6 @@ export interface ObserveOptions {
   readonly cached: ClusterReader;
   readonly members: MemberAccess;
   readonly applied: AppliedChildren;
-  readonly defaultImage: string;
   /** Whether to read the current state of everything, and rely on nothing that is remembered. */
   readonly isFresh: boolean;
   /** Returns the membership if it is known well enough without asking for it. */
@@ -68,27 +69,17 @@ export async function observe(
   options: ObserveOptions,
   signal: AbortSignal,
 ): Promise<Observation> {
-  const { ensemble } = subject;
-  const { reader, applied, defaultImage } = options;
+  const { ensemble, tlsSecrets } = subject;
+  const { reader, applied } = options;
   const name: FullName = ensemble.metadata;
   const recorded = readRecord(ensemble);
   const owner = { ensemble, uid: subject.object.metadata.uid };
   const live = await readChildren(options, owner);
   const pods = bySid(await reader.list(POD, name), ({ metadata }) => metadata.name);
   const claims = await reader.list(CLAIM, name);
-  const asked: EnsembleTarget = {
-    ensemble,
-    members: [...pods].flatMap(([sid, pod]) => {
-      const podIp = podIpOf(pod);
-      return podIp === null ? [] : [{ sid, podIp, clientPort: declaredPortOf(pod) }];
-    }),
-    adminPassword: subject.adminPassword ?? "",
-    imported:
-      recorded.phase === "Importing"
-        ? { servers: recorded.imported, credentials: credentialsOf(subject) }
-        : null,
-  };
-  const reports = await options.members.readReports(asked, signal);
+  const plain = targetOf(subject, pods);
+  const reports = await options.members.readReports(plain, signal);
+  const asked = { ...plain, tls: tlsOf(subject, pods, reports) };
   const committed = await findMembership(asked, reports, options, signal);
   const clientPort = clientPortOf(live.sets, committed, recorded.imported);
   const target: EnsembleTarget = { ...asked, clientPort };
@@ -108,7 +99,7 @@ export async function observe(
     lastZxids,
     settingsDigest,
   });
-  const compared = compareAtRest(subject, { live, committed, defaultImage });
+  const compared = compareAtRest(subject, { live, committed });
   const leader = members.find(({ report }) => report?.role === "leader")?.sid ?? null;
   const observed: EnsembleObserved = {
     recorded,
@@ -126,8 +117,39 @@ export async function observe(
     members,
     failedHandOvers: options.failedHandOvers(leader),
     importable: recorded.phase === null ? await readImportable(subject, options, signal) : null,
+    certificates: tlsSecrets ? observeCertificates(ensemble, tlsSecrets, wallMs) : undefined,
   };
   return { ...subject, observed, target, pods, claims, live, compared };
+}
+
+/** Returns the members that can be asked, and how to ask them. */
+function targetOf(subject: Subject, pods: ReadonlyMap<number, KubeObject>): EnsembleTarget {
+  const { ensemble, adminPassword } = subject;
+  const { phase, imported: servers } = readRecord(ensemble);
+  const isImporting = phase === "Importing";
+  return {
+    ensemble,
+    members: [...pods].flatMap(([sid, pod]) => {
+      const podIp = podIpOf(pod);
+      return podIp === null ? [] : [{ sid, podIp, clientPort: declaredPortOf(pod) }];
+    }),
+    adminPassword: adminPassword ?? "",
+    imported: isImporting ? { servers, credentials: credentialsOf(subject) } : null,
+  };
+}
+
+/** Returns the stores to connect with, if all servers accept TLS. */
+function tlsOf(
+  { ensemble, tlsSecrets }: Subject,
+  pods: ReadonlyMap<number, KubeObject>,
+  reports: ReadonlyMap<number, ObservedReport>,
+): EnsembleTarget["tls"] {
+  const stores = tlsSecrets?.mounted ?? null;
+  if (stores === null || ensemble.status?.phase === "Importing") return undefined;
+  const accepts = ([sid, pod]: [number, KubeObject]): boolean =>
+    hasCertificates(pod) && reports.get(sid)?.tls?.loaded.client !== null;
+  if (![...pods].every(accepts)) return undefined;
+  return { quorum: tlsOptionsOf(stores.quorum), client: tlsOptionsOf(stores.client) };
 }
 
 /**

@@ -1,6 +1,6 @@
 /**
  * Keeps the operator's marks on pods up to date: a label with the member's role, for selectors, and
- * an annotation that stands for the settings in the ConfigMap. A kubelet updates a pod's mounted
+ * an annotation that stands for the settings and certificates. A kubelet updates a pod's mounted
  * files when the pod changes, and otherwise only about every minute. So the annotation makes
  * members get new settings at once. Without a quorum, all marks stay as they are.
  */
@@ -18,7 +18,7 @@ import { FIELD_MANAGER, POD, SETTINGS } from "./resources.ts";
 export async function markPods(observation: Observation, client: KubeClient): Promise<void> {
   const { committed } = observation.observed;
   if (committed === null) return;
-  const settings = mountedSettings(observation.live.configMap);
+  const settings = mountedSettings(observation);
   for (const [sid, pod] of observation.pods) {
     const role = roleOf(committed, sid);
     const isTrue =
@@ -46,11 +46,12 @@ export async function markPods(observation: Observation, client: KubeClient): Pr
   }
 }
 
-/** Returns the hash of the settings that pods mount; undefined while there are none. */
-function mountedSettings(configMap: KubeObject | undefined): string | undefined {
+/** Returns the hash of the files that pods mount; undefined while there are none. */
+function mountedSettings({ live: { configMap }, tlsSecrets }: Observation): string | undefined {
   const data = configMap?.["data"] as Readonly<Record<string, string>> | undefined;
   const text = data?.["zoo.cfg"];
-  return text === undefined ? undefined : hashText(text);
+  const certificates = tlsSecrets?.objects.members?.metadata.resourceVersion ?? "";
+  return text === undefined ? undefined : hashText(text + certificates);
 }
 
 function annotationsOf({ metadata }: KubeObject): Readonly<Record<string, string>> {

@@ -42,8 +42,9 @@ import { assertNamesFree } from "./live-children.ts";
 import type { Subject } from "./live-children.ts";
 import { markPods } from "./pod-marks.ts";
 import { ENSEMBLE } from "./resources.ts";
-import { StatusKeeper, wantedOf } from "./status-keeper.ts";
+import { StatusKeeper } from "./status-keeper.ts";
 import { findUnsupported } from "./unsupported.ts";
+import { wantedOf } from "./wanted.ts";
 
 /** Delay after an action, to see its result. The watches report most results immediately. */
 const AFTER_ACTION_MS = 200;
@@ -159,7 +160,7 @@ export class Reconciler {
     let observation = await this.#observe(subject, memory, false, signal);
     let step = planEnsemble(wantedOf(subject), observation.observed);
     if (step.action.kind !== "none" && step.action.kind !== "wait") {
-      const now = await this.#readAgain(subject);
+      const now = await this.#readAgain(subject, memory);
       observation = await this.#observe(now, memory, true, signal);
       step = planEnsemble(wantedOf(now), observation.observed);
     }
@@ -204,9 +205,21 @@ export class Reconciler {
     memory.adminPassword ??= await readAdminPassword(client, { ensemble, uid }, { mayCreate });
     if (importing) memory.importLogin ??= await readImportLogin(client, ensemble);
     const { adminPassword, importLogin } = memory;
-    const { restoreOf = () => null } = this.#options;
+    const { restoreOf = () => null, defaultImage } = this.#options;
     const restore = restoreOf(keyOf(object.metadata));
-    return { object: newest, ensemble, adminPassword, importLogin, restore };
+    const subject = { object: newest, ensemble, adminPassword, importLogin, restore, defaultImage };
+    return this.#withSecrets(subject, memory);
+  }
+
+  async #withSecrets(
+    subject: Omit<Subject, "tlsSecrets">,
+    { tlsSecrets: known, waitingSinceMs }: EnsembleMemory,
+  ): Promise<Subject> {
+    const { object, ensemble } = subject;
+    if (isBeingDeleted(object)) return { ...subject, tlsSecrets: known.last };
+    const owner = { ensemble, uid: object.metadata.uid };
+    const options = { ...this.#options, isWaiting: waitingSinceMs !== null };
+    return { ...subject, tlsSecrets: await known.read(owner, options) };
   }
 
   /** @param isFresh - whether to read the current state, and rely on nothing remembered. */
@@ -216,14 +229,13 @@ export class Reconciler {
     isFresh: boolean,
     signal: AbortSignal,
   ): Promise<Observation> {
-    const { cached, fresh, members, defaultImage, timers } = this.#options;
+    const { cached, fresh, members, timers } = this.#options;
     const { failedHandOvers, applied, refusals } = memory;
     const options: ObserveOptions = {
       reader: isFresh ? fresh : cached,
       cached,
       members,
       applied,
-      defaultImage,
       isFresh,
       knownMembership: (reports) => memory.membership.recall(reports),
       failedHandOvers: (leader) => failedHandOvers.under(leader),
@@ -256,6 +268,7 @@ export class Reconciler {
       case "recordRecovery":
       case "recordRunning":
       case "recordSizes":
+      case "recordTls":
         // The record was written with the status.
         tell(this.#options.events, observation.object, describeAction(observation.ensemble, step));
         return { requeueAfterMs: AFTER_ACTION_MS };
@@ -271,7 +284,7 @@ export class Reconciler {
     memory: EnsembleMemory,
     signal: AbortSignal,
   ): Promise<WorkResult> {
-    const { client, members, defaultImage, timers } = this.#options;
+    const { client, members, timers } = this.#options;
     const { action, reason } = step;
     const { applied, refusals } = memory;
     const { namespace, name } = observation.ensemble.metadata;
@@ -280,7 +293,7 @@ export class Reconciler {
     logger.info("Action", { action, reason });
     try {
       const wallMs = timers.wallMs();
-      const options = { client, members, applied, refusals, defaultImage, wallMs };
+      const options = { client, members, applied, refusals, wallMs };
       await carryOut(action, observation, options, signal);
       memory.vitalTrouble = null;
     } catch (error) {
@@ -319,14 +332,16 @@ export class Reconciler {
   }
 
   /** Reads the current ensemble, which must still be the object that was planned for. */
-  async #readAgain(before: Subject): Promise<Subject> {
+  async #readAgain(before: Subject, memory: EnsembleMemory): Promise<Subject> {
     const { object } = before;
     const name = { namespace: object.metadata.namespace ?? "", name: object.metadata.name };
     const now = await this.#options.fresh.get(ENSEMBLE, name);
     if (now?.metadata.uid !== object.metadata.uid) {
       throw new KubeError("CONFLICT", "The ensemble is gone");
     }
-    return { ...before, object: now, ensemble: readSpec(now, this.#options) };
+    memory.tlsSecrets.expire();
+    const ensemble = readSpec(now, this.#options);
+    return this.#withSecrets({ ...before, object: now, ensemble }, memory);
   }
 
   #pollMs(memory: EnsembleMemory): number {

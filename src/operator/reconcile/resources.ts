@@ -20,7 +20,7 @@ export const ENSEMBLE_UID = "ensemble.dev/ensemble-uid";
 /** Annotation of claims of an imported ensemble: the id of its first voting member. */
 export const FIRST_ID = "ensemble.dev/first-id";
 
-/** Annotation of pods: the hash of the settings in their ConfigMap. */
+/** Annotation of pods: the hash of the settings and certificates that they mount. */
 export const SETTINGS = "ensemble.dev/settings";
 
 export const ENSEMBLE: ResourceType = {
@@ -89,7 +89,7 @@ const SUFFIXES: Readonly<Record<string, RegExp>> = {
   StatefulSet: /-observers$/u,
   Pod: POD_SUFFIX,
   PersistentVolumeClaim: POD_SUFFIX,
-  ConfigMap: /-config$/u,
+  ConfigMap: /-(config|ca-bundle)$/u,
   Service: /(-members|(-observers)?-[0-9]+-external)$/u,
 };
 

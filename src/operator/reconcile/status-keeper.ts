@@ -4,21 +4,14 @@
  * ready or something breaks.
  */
 import type { ConditionContext } from "../api/conditions.ts";
-import type { Ensemble } from "../api/index.ts";
-import type { EnsembleSpec } from "../api/ensemble-spec.ts";
 import type { EnsembleStatus } from "../api/ensemble-status.ts";
-import { isLeaderServing } from "../member-settings.ts";
-import { podName } from "../desired/member-names.ts";
 import { KubeError } from "../kube/index.ts";
 import type { EventRecorder, KubeClient, KubeObject, Timers } from "../kube/index.ts";
 import type { EnsembleStep } from "../plan/ensemble-action.ts";
-import type { EnsembleWanted, WantedRestore } from "../plan/ensemble-wanted.ts";
 import { tell } from "./action-events.ts";
 import { imageOf } from "./desired-children.ts";
 import { rememberWrite } from "./ensemble-memory.ts";
 import type { EnsembleMemory } from "./ensemble-memory.ts";
-import type { Subject } from "./live-children.ts";
-import { isBeingDeleted } from "./observe-pods.ts";
 import type { Observation } from "./observe.ts";
 import { recordAfter } from "../plan/record.ts";
 import { ENSEMBLE, FIELD_MANAGER } from "./resources.ts";
@@ -31,6 +24,7 @@ import {
   differs,
   saysSomethingElse,
 } from "./status.ts";
+import { wantedOf } from "./wanted.ts";
 
 /** Minimum time between two writes of a status in which only the members' zxids and lags differ. */
 const MOTION_MS = 600_000;
@@ -149,43 +143,6 @@ export class StatusKeeper {
 
 function isAboutChildren({ action }: EnsembleStep): boolean {
   return action.kind === "applyChildren" || action.kind === "resizeStatefulSet";
-}
-
-/** Returns the specification in the planner's form. */
-export function wantedOf({ object, ensemble, restore }: Subject): EnsembleWanted {
-  const { spec } = ensemble;
-  return {
-    nameOf: (sid) => memberName(ensemble, sid),
-    replicas: spec.replicas,
-    observers: spec.observers,
-    isPaused: spec.paused,
-    isHibernated: spec.hibernated,
-    isDeleted: isBeingDeleted(object),
-    isLeaderServing: isLeaderServing(spec.config),
-    import:
-      spec.bootstrap.import === undefined ? null : { takesOver: spec.bootstrap.import.takeOver },
-    restore: restore ?? awaitedRestore(ensemble),
-    recovery: consentOf(spec),
-    retention: spec.storage.retention,
-  };
-}
-
-/** Returns the name of a member's pod, or the id and address of an imported server. */
-function memberName(ensemble: Ensemble, sid: number): string {
-  const imported = ensemble.status?.importedServers?.find(({ id }) => id === sid);
-  return imported === undefined ? podName(ensemble, sid) : `${sid} (${imported.address})`;
-}
-
-/** Returns the backup that a new ensemble begins with, whose data is not ready yet. */
-function awaitedRestore({ spec, status }: Ensemble): WantedRestore | null {
-  const isBeginning = spec.bootstrap.restore !== undefined && status?.phase === undefined;
-  return isBeginning ? { source: null, zxid: 0n, ensembleUid: null } : null;
-}
-
-function consentOf({ recovery }: EnsembleSpec): EnsembleWanted["recovery"] {
-  if (recovery === undefined) return null;
-  const { survivor, ensembleUid, zxid, acceptDataLoss } = recovery;
-  return { survivor, ensembleUid, zxid: BigInt(zxid), acceptsLoss: acceptDataLoss };
 }
 
 function statusOf(object: KubeObject): EnsembleStatus | null {

@@ -64,6 +64,7 @@ export function buildStatus(parts: StatusParts): EnsembleStatus {
     sizes: recorded.sizes,
     ...buildImported(recorded),
     ...buildRecovery(recorded),
+    ...(recorded.tls === undefined ? {} : { tls: recorded.tls }),
     ...counts,
     selector: Object.entries(componentLabels(ensemble, "member"))
       .map(([key, value]) => `${key}=${value}`)
@@ -82,6 +83,7 @@ export function buildStatus(parts: StatusParts): EnsembleStatus {
       build("QuorumAvailable", facts.QuorumAvailable),
       build("ScaleAllowed", facts.ScaleAllowed),
       build("ConfigurationInSync", facts.ConfigurationInSync),
+      build("TlsInSync", facts.TlsInSync),
       ...(facts.Imported === null ? [] : [build("Imported", facts.Imported)]),
       ...(facts.Recovered === null ? [] : [build("Recovered", facts.Recovered)]),
     ]),

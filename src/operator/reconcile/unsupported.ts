@@ -1,5 +1,6 @@
 /** Finds settings that the operator does not support (yet), to refuse instead of ignore them. */
 import type { Ensemble } from "../api/index.ts";
+import { askedTls, findTlsKeys, tlsStageOf } from "../desired/tls.ts";
 import { hasRoom } from "../plan/import.ts";
 import { readRecord } from "../plan/record.ts";
 
@@ -9,17 +10,23 @@ import { readRecord } from "../plan/record.ts";
  * @param clusterDomain - the DNS domain of the cluster; null if unknown.
  */
 export function findUnsupported(ensemble: Ensemble, clusterDomain: string | null): string[] {
-  const { tls } = ensemble.spec;
-  const asked: readonly (readonly [string, boolean])[] = [
-    ["spec.tls.client", tls.client !== undefined],
-    ["spec.tls.quorum", tls.quorum !== undefined],
-  ];
-  const fields = asked.filter(([, isAsked]) => isAsked).map(([field]) => field);
   return [
-    ...fields.map((field) => `${field}: not supported yet`),
+    ...findTlsProblems(ensemble),
     ...findImportProblems(ensemble),
     ...findDomainProblems(ensemble, clusterDomain),
   ];
+}
+
+function findTlsProblems(ensemble: Ensemble): string[] {
+  const { spec, status } = ensemble;
+  if (spec.tls.enabled === false && (spec.tls.client ?? spec.tls.quorum) !== undefined) {
+    return ["spec.tls.enabled: expected not to be false while client or quorum is set"];
+  }
+  const isEnabled = askedTls(ensemble) ?? status?.tls?.enabled ?? false;
+  if (!isEnabled && tlsStageOf(ensemble) === "Off") return [];
+  return findTlsKeys(ensemble).map(
+    (key) => `spec.config.${key}: expected not to be set while the operator manages TLS (spec.tls)`,
+  );
 }
 
 /**

@@ -8,6 +8,7 @@ import { formatHex } from "../../wire/index.ts";
 import { lagBehind } from "../../zab/index.ts";
 import type { AdminCommand, CommandContext, CommandResult } from "./admin-command.ts";
 import type { ServerFacts, ServerParts } from "./server-facts.ts";
+import { summariseTls } from "./tls-commands.ts";
 
 export const memberCommands: readonly AdminCommand[] = [
   { names: ["member_state"], needsServer: false, run: memberState },
@@ -30,6 +31,7 @@ function memberState({ facts }: CommandContext): CommandResult {
       ensemble_id: peer.ensembleId,
       disk_problem: diskProblem(parts),
       settings,
+      tls: summariseTls(facts),
       learners: learnersOf(parts),
     },
   };

@@ -51,6 +51,21 @@ export function findTlsWarnings({ tls, gate }: ServerFacts): ReadinessCause[] {
   return warnings;
 }
 
+/** Returns what an operator needs to change modes and authorities in a safe order. */
+export function summariseTls({ tls: { quorum, client }, gate }: ServerFacts): object {
+  const fingerprintsOf = ({ files }: Credentials): object => ({
+    certificate: files.own.fingerprint256,
+    trusted: files.trusted.map(({ fingerprint256 }) => fingerprint256),
+  });
+  return {
+    ssl_quorum: quorum?.settings.dialsTls ?? false,
+    port_unification: quorum?.settings.takesPlain ?? false,
+    plain_links: gate.plainLinks.length,
+    quorum: quorum && fingerprintsOf(quorum),
+    client: client && fingerprintsOf(client),
+  };
+}
+
 function reportTls({ facts }: CommandContext): CommandResult {
   const { all, quorum } = facts.tls;
   for (const credentials of all) credentials.refresh();

@@ -56,12 +56,10 @@ export class ClientPorts {
     const tls =
       credentials === null ? {} : { tls: (socket: Socket) => acceptor.accept(socket, credentials) };
     const { clientPort, clientPortAddress, secureClientPort, secureClientPortAddress } = config;
-    const takesBoth = config.clientPortUnification;
-    this.#plain = this.#port(
-      clientPort,
-      clientPortAddress,
-      takesBoth ? { plain, ...tls } : { plain },
-    );
+    this.#plain = this.#port(clientPort, clientPortAddress, {
+      ...(config.isClientTlsRequired ? {} : { plain }),
+      ...(config.clientPortUnification ? tls : {}),
+    });
     this.#secure = this.#port(secureClientPort, secureClientPortAddress, tls);
   }
 

@@ -81,6 +81,12 @@ export interface ClaimSeen {
   };
 }
 
+/** The part of a member's answer to `/commands/tls` that the tests look at. */
+interface TlsSeen {
+  readonly loaded: Record<string, { readonly trusted: readonly { fingerprint: string }[] }>;
+  readonly connections: readonly { readonly tls: boolean }[];
+}
+
 /** One Ensemble on the test cluster. */
 export class EnsembleOnCluster {
   readonly name: string;
@@ -171,6 +177,16 @@ export class EnsembleOnCluster {
     const areGone = async (): Promise<boolean> =>
       (await this.pods()).every(({ metadata }) => !uids.has(metadata.uid));
     await eventually(`${names.join(", ")} are gone`, areGone, timeoutMs);
+  }
+
+  /** Asks each member about its TLS. */
+  async tls(): Promise<TlsSeen[]> {
+    const ask = async ({ status }: PodSeen): Promise<TlsSeen> => {
+      const headers = { connection: "close" };
+      const answer = await fetch(`http://${status.podIP}:8080/commands/tls`, { headers });
+      return (await answer.json()) as TlsSeen;
+    };
+    return Promise.all((await this.pods()).map(ask));
   }
 
   /** Returns the members' volume claims, sorted by name. */

@@ -185,9 +185,9 @@ describe("parseEnsemble()", () => {
       ],
     ],
     [
-      `${VALID}spec: {bootstrap: {import: {servers: [zk-0]}}, tls: {client: {}}}`,
+      `${VALID}spec: {bootstrap: {import: {servers: [zk-0]}}, tls: {quorum: {}}}`,
       [
-        "e.yaml: spec.tls.client.secretName: expected to be set",
+        "e.yaml: spec.tls.quorum.secretName: expected to be set",
         "e.yaml: spec.bootstrap.import.servers.0: expected a name or address, ':' and a port, " +
           'found "zk-0"',
       ],

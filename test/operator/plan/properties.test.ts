@@ -261,6 +261,11 @@ const PROMISES: { readonly [K in Kind]: Check<K> } = {
   },
 
   wait: () => undefined,
+  // These situations have no TLS: `reconcile/tls.test.ts` covers it.
+  recordTls: () => expect.unreachable(),
+  createAuthority: () => expect.unreachable(),
+  createStores: () => expect.unreachable(),
+  changeStores: () => expect.unreachable(),
   none: () => undefined,
 };
 

@@ -255,7 +255,7 @@ test("the second of two operators takes over when the first one stops", async ()
   expect(world.members().quorumLosses).toBe(0);
 });
 
-test("an idle operator sends no requests except watches", async () => {
+test("an idle operator sends no requests except watches for ten minutes", async () => {
   const world = await formed(3);
   for (let step = 0; step < 50; step += 1) await world.step();
   const before = world.server.requests.length;
@@ -303,7 +303,7 @@ test("the disruption budget covers a pod that is recreated while the ensemble is
 
 test("a refused specification changes no pod, and the status keeps the phase and the sizes", async () => {
   const world = await formed(3);
-  world.apply({ replicas: 5, tls: { client: { secretName: "tls" } } });
+  world.apply({ replicas: 5, tls: { enabled: false, client: {} } });
   await world.until(() => world.condition("Progressing") === "False/SpecRefused");
   for (let step = 0; step < 100; step += 1) await world.step();
   expect(world.server.all("pods").length).toBe(3);

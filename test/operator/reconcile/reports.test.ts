@@ -30,14 +30,14 @@ test("a refused specification sets Stalled, and each mistake gets its own Event"
   world.startOperator();
   await world.until(() => world.condition("Ready") === "True/AsWanted");
   expect(world.condition("Stalled")).toBe("False/NotStalled");
-  for (const part of ["client", "quorum"]) {
-    world.apply({ tls: { [part]: { secretName: "tls" } } });
-    await world.until(() => messageOf("Stalled").includes(`spec.tls.${part}: `));
+  for (const key of ["portUnification", "ssl.clientAuth"]) {
+    world.apply({ config: { [key]: "true" } });
+    await world.until(() => messageOf("Stalled").includes(`spec.config.${key}: `));
     expect(world.condition("Stalled")).toBe("True/SpecRefused");
   }
   const refusals = () => world.events().filter((reason) => reason === "SpecRefused");
   await world.until(() => refusals().length === 2);
-  world.apply({ tls: {} });
+  world.apply({ config: {} });
   await world.until(() => world.condition("Stalled") === "False/NotStalled");
 });
 

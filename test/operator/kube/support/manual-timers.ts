@@ -9,6 +9,8 @@ interface Timer {
 }
 
 export class ManualTimers implements Timers {
+  /** The time of day when the monotonic clock was 0. */
+  originMs = Date.UTC(2026, 0, 1);
   #nowMs = 1000;
   readonly #timers = new Set<Timer>();
 
@@ -17,7 +19,7 @@ export class ManualTimers implements Timers {
   }
 
   wallMs(): number {
-    return Date.UTC(2026, 0, 1) + this.#nowMs;
+    return this.originMs + this.#nowMs;
   }
 
   schedule(delayMs: number, task: () => void): () => void {

@@ -8,6 +8,7 @@ import { createHash } from "node:crypto";
 import { hashText } from "../../../../src/base/index.ts";
 import type { FakeApiServer, Json, Stored } from "../../kube/support/fake-api-server.ts";
 import type { FakeMembers } from "./fake-members.ts";
+import { loadTls } from "./fake-tls.ts";
 
 interface ClaimSpec extends Json {
   readonly resources: { readonly requests: { readonly storage: string } };
@@ -62,6 +63,11 @@ export class FakeCluster {
     this.#reap();
     for (const pod of this.#server.all("pods")) this.#run(pod);
     for (const claim of this.#server.all("persistentvolumeclaims")) this.#grow(claim);
+  }
+
+  /** Makes all kubelets update their volumes, as they do about every minute. */
+  remount(): void {
+    this.#marks.clear();
   }
 
   /** Completes deletions of StatefulSets that keep their pods: the pods lose their owner first. */
@@ -220,23 +226,28 @@ export class FakeCluster {
       const running = { phase: "Running", podIP: this.addressOf(this.#addresses) };
       this.#server.patch("pods", pod, { status: running });
       this.#started.set(pod.metadata.uid, { ensemble, sid });
-      members.start(sid, this.#settingsOf(ensemble));
+      members.start(sid, this.#settingsOf(ensemble, pod));
       return;
     }
     // Simulates a kubelet that updates volumes only when the pod has changed.
     const mark = (pod.metadata["annotations"] as Json | undefined)?.["ensemble.dev/settings"];
-    if (this.#marks.get(pod.metadata.uid) !== mark) members.mount(sid, this.#settingsOf(ensemble));
+    if (this.#marks.get(pod.metadata.uid) !== mark)
+      members.mount(sid, this.#settingsOf(ensemble, pod));
     this.#marks.set(pod.metadata.uid, mark);
     const ready = members.isReady(sid) ? "True" : "False";
     const conditions = [{ type: "Ready", status: ready }];
     this.#server.patch("pods", pod, { status: { ...status, conditions } });
   }
 
-  #settingsOf(ensemble: string) {
+  #settingsOf(ensemble: string, pod: Stored) {
     const data = this.#server.get("configmaps", `${ensemble}-config`)?.["data"] as
       { "zoo.cfg": string; founders?: string } | undefined;
     const uid = /^ensemble\.id=(.*)$/m.exec(data?.["zoo.cfg"] ?? "")?.[1] ?? "";
     const founders = data?.founders?.split(",").map(Number) ?? [];
-    return { ensembleUid: uid, founders, digest: hashText(data?.["zoo.cfg"] ?? "") };
+    const { volumes = [] } = pod["spec"] as { volumes?: { secret?: { secretName: string } }[] };
+    const secretName = volumes.find(({ secret }) => secret)?.secret?.secretName ?? "";
+    const secret = this.#server.get("secrets", secretName)?.["data"] as Record<string, string>;
+    const tls = loadTls(data?.["zoo.cfg"] ?? "", secret);
+    return { ensembleUid: uid, founders, tls, digest: hashText(data?.["zoo.cfg"] ?? "") };
   }
 }

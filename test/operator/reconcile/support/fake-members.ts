@@ -16,6 +16,8 @@ import type {
   ImportSource,
   MemberAccess,
 } from "../../../../src/operator/members/member-access.ts";
+import { canConnect, dialsPlain, reportTls } from "./fake-tls.ts";
+import type { FakeTls } from "./fake-tls.ts";
 
 interface Volume {
   ensembleUid: string | null;
@@ -33,6 +35,7 @@ export interface MemberSettings {
   readonly digest: string;
   /** Whether changed settings wait for a restart of the member. @default false */
   readonly awaitRestart?: boolean;
+  readonly tls: FakeTls;
 }
 
 /** The identity of servers of another ensemble. They do not report it. */
@@ -64,6 +67,14 @@ export class FakeMembers implements MemberAccess {
   readonly inattentive = new Set<number>();
   /** Members that need a restart for any changed setting. */
   readonly inflexible = new Set<number>();
+  /** Whether the members' version has TLS between servers. */
+  knowsTls = true;
+  /** How often a member has started. */
+  starts = 0;
+  /** Members that could not have connected to another one at some moment, such as "1 to 2". */
+  readonly refusedPairs: string[] = [];
+  /** Members whose link to the leader has no TLS. */
+  readonly plainLearners = new Set<number>();
   readonly #volumes = new Map<number, Volume>();
   readonly #old = new Set<number>();
   /** Why the old servers cannot be joined. `importLogin` has the login of the last attempt. */
@@ -92,7 +103,12 @@ export class FakeMembers implements MemberAccess {
     const old = Array.from({ length: count }, (_, index) => index + 1);
     for (const sid of old) {
       this.#old.add(sid);
-      this.#alive.set(sid, { ensembleUid: ELSEWHERE, founders: [], digest: "" });
+      this.#alive.set(sid, {
+        ensembleUid: ELSEWHERE,
+        founders: [],
+        digest: "",
+        tls: { stage: "Off" },
+      });
       this.#volumes.set(sid, { ensembleUid: ELSEWHERE, isComplete: true, mayFound: false });
     }
     this.committed = { version: 1n, voters: old, observers: [] };
@@ -101,22 +117,46 @@ export class FakeMembers implements MemberAccess {
 
   /** Starts the member of a new pod. */
   start(sid: number, settings: MemberSettings): void {
-    this.#alive.set(sid, settings);
+    this.starts += 1;
+    this.#load(sid, settings);
+    this.#link([sid]);
     const volume = this.#volumeOf(sid);
     volume.mayFound = volume.ensembleUid === null && settings.founders.includes(sid);
   }
 
   /** Gives a running member other settings. */
-  mount(sid: number, { digest }: MemberSettings): void {
+  mount(sid: number, { digest, tls }: MemberSettings): void {
     const settings = this.#alive.get(sid);
     if (settings === undefined || this.inattentive.has(sid)) return;
     const isOther = digest !== settings.digest;
     const awaitRestart = settings.awaitRestart || (isOther && this.inflexible.has(sid));
-    this.#alive.set(sid, { ...settings, digest, awaitRestart });
+    this.#load(sid, { ...settings, digest, tls, awaitRestart });
+  }
+
+  /** Returns the TLS that a running member has in force. */
+  tlsOf(sid: number): FakeTls {
+    return this.#alive.get(sid)!.tls;
+  }
+
+  #load(sid: number, settings: MemberSettings): void {
+    this.#alive.set(sid, settings);
+    for (const [other, { tls }] of this.#alive) {
+      const fit = canConnect(settings.tls, tls) && canConnect(tls, settings.tls);
+      if (!fit) this.refusedPairs.push(`${sid} to ${other}`);
+    }
+  }
+
+  /** Connects members to the leader again. */
+  #link(sids: readonly number[]): void {
+    for (const sid of sids) {
+      if (sid !== this.leader && dialsPlain(this.tlsOf(sid))) this.plainLearners.add(sid);
+      else this.plainLearners.delete(sid);
+    }
   }
 
   /** Stops the member of a pod that is gone. If it was the leader, the others elect another one. */
   stop(sid: number): void {
+    this.plainLearners.delete(sid);
     if (!this.#alive.delete(sid) || this.leader !== sid) return;
     this.leader = null;
     this.elections += 1;
@@ -218,6 +258,7 @@ export class FakeMembers implements MemberAccess {
     if (this.refuses || this.leader !== from) return Promise.reject(refusal());
     this.deeds.push(`lead ${to}`);
     this.leader = to;
+    this.#link(this.alive.filter((sid) => !this.#old.has(sid)));
     this.epoch += 1;
     return Promise.resolve();
   }
@@ -263,6 +304,7 @@ export class FakeMembers implements MemberAccess {
     this.#hadQuorum = true;
     if (this.leader !== null && able.includes(this.leader)) return;
     this.leader = Math.max(...able);
+    this.#link(this.alive.filter((sid) => !this.#old.has(sid)));
     this.epoch += 1;
   }
 
@@ -271,7 +313,10 @@ export class FakeMembers implements MemberAccess {
     const isVoter = this.committed?.voters.includes(sid) === true;
     const isServing = this.isServing(sid);
     const role = sid === this.leader ? "leader" : isVoter ? "follower" : "observer";
+    const plain = [...this.plainLearners].filter((one) => sid === one || sid === this.leader);
+    const hasTls = this.knowsTls && !this.#old.has(sid);
     return {
+      tls: hasTls ? reportTls(this.tlsOf(sid), plain.length) : undefined,
       role: isServing ? role : "none",
       zxid: 100n,
       epoch: this.epoch,

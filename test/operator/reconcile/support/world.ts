@@ -50,6 +50,11 @@ export class World {
     return new Date(this.#fixture.timers.wallMs()).toISOString();
   }
 
+  /** Moves the time of day, and calls no timer. */
+  moveClock(byMs: number): void {
+    this.#fixture.timers.originMs += byMs;
+  }
+
   static async open(): Promise<World> {
     const fixture = await openFixture();
     fixture.server.honoursSelectors = true;

@@ -1,0 +1,52 @@
+/** Remembers the Secrets for TLS of one ensemble, so that most reconciles need not read them. */
+import type { Owner } from "../desired/index.ts";
+import { TLS_USES, askedTls, tlsStageOf } from "../desired/tls.ts";
+import type { KubeClient, Timers } from "../kube/index.ts";
+import { readTlsSecrets } from "./read-secrets.ts";
+import type { TlsSecrets } from "./read-secrets.ts";
+
+/** The age at which Secrets are read again: if something is wrong, the user's, and only our own. */
+const TROUBLED_MS = 5_000;
+const USERS_MS = 60_000;
+const OWN_MS = 3_600_000;
+
+export interface ReadOptions {
+  readonly client: KubeClient;
+  readonly timers: Timers;
+  /** Whether the operator waits for something. A lost Secret may be the reason. */
+  readonly isWaiting: boolean;
+}
+
+export class KnownSecrets {
+  #secrets: TlsSecrets | null = null;
+  #spec = "";
+  #readMs = -Infinity;
+
+  /** The result of the last reading, however old it is. */
+  get last(): TlsSecrets | null {
+    return this.#secrets;
+  }
+
+  /** Makes the next call of `read()` ask the API server. */
+  expire(): void {
+    this.#readMs = -Infinity;
+  }
+
+  /** Returns null for an ensemble that neither has TLS nor will get it. @throws KubeError */
+  async read(owner: Owner, { client, timers, isWaiting }: ReadOptions): Promise<TlsSecrets | null> {
+    const { ensemble } = owner;
+    const isEnabled = askedTls(ensemble) ?? ensemble.status?.tls?.enabled ?? false;
+    if (!isEnabled && tlsStageOf(ensemble) === "Off") return null;
+    const { tls } = ensemble.spec;
+    const spec = JSON.stringify(tls);
+    const isTroubled = isWaiting || this.#secrets?.problems.length !== 0;
+    const hasUsers = TLS_USES.some((use) => tls[use]?.secretName !== undefined);
+    const ageMsMax = isTroubled ? TROUBLED_MS : hasUsers ? USERS_MS : OWN_MS;
+    if (spec !== this.#spec || timers.monotonicMs() - this.#readMs >= ageMsMax) {
+      this.#secrets = await readTlsSecrets(client, owner, timers.wallMs());
+      this.#spec = spec;
+      this.#readMs = timers.monotonicMs();
+    }
+    return this.#secrets;
+  }
+}

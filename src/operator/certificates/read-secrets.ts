@@ -1,0 +1,161 @@
+/**
+ * Reads the Secrets behind an ensemble's TLS: its own authority, the user's certificates, and the
+ * Secret that members mount. They are read by name, because the operator may not watch Secrets.
+ */
+import type { Owner } from "../desired/index.ts";
+import { memberTlsName, ownAuthorityName, requiredHost, tlsEntries } from "../desired/tls.ts";
+import type { TlsUse } from "../desired/tls.ts";
+import { KubeError } from "../kube/index.ts";
+import type { KubeClient, KubeObject } from "../kube/index.ts";
+import { OperatorError } from "../operator-error.ts";
+import { assertOurs } from "../reconcile/child-door.ts";
+import { SECRET } from "../reconcile/resources.ts";
+import { StoreError, checkStores, parseStores } from "./stores.ts";
+import type { StoreEntries, Stores } from "./stores.ts";
+
+/** A Secret from which members get a certificate. */
+export interface Source extends Stores {
+  readonly secretName: string;
+  /** Whether it is the own authority, which issues the certificate, and not the certificate. */
+  readonly isOwn: boolean;
+}
+
+/** The stores of one use in the members' Secret. */
+export interface Mounted extends Stores {
+  /** The name of the Secret that the certificate came from. */
+  readonly source: string;
+  /** When an authority was last added, or took over from another; 0 if that never happened. */
+  readonly changedMs: number;
+}
+
+export interface TlsSecrets {
+  /** The operator's own two Secrets, as far as they exist. */
+  readonly objects: Readonly<Record<"authority" | "members", KubeObject | undefined>>;
+  /** Null if it is missing, damaged or not needed. */
+  readonly authority: Stores | null;
+  /** Null for a source that is missing or unusable. */
+  readonly sources: Readonly<Record<TlsUse, Source | null>>;
+  /** Null if the Secret is missing or damaged. */
+  readonly mounted: Readonly<Record<TlsUse, Mounted>> | null;
+  /** Whether an own Secret cannot be read or belongs to somebody else. Nothing is written then. */
+  readonly isBlocked: boolean;
+  /** A sentence for each Secret that the user must fix. */
+  readonly problems: readonly string[];
+}
+
+/** The annotations of the operator's Secrets. */
+export const TLS_NOTES = {
+  generation: "ensemble.dev/ca-generation",
+  source: (use: TlsUse) => `ensemble.dev/${use}-source`,
+  changed: (use: TlsUse) => `ensemble.dev/${use}-ca-changed`,
+} as const;
+
+/** The entries as cert-manager writes them. */
+const USER_ENTRIES: StoreEntries = { key: "tls.key", chain: "tls.crt", trusted: "ca.crt" };
+const AUTHORITY_ENTRIES: StoreEntries = { ...USER_ENTRIES, trusted: "tls.crt" };
+
+/** @throws KubeError when the API server gives no lasting answer. */
+export async function readTlsSecrets(
+  client: KubeClient,
+  owner: Owner,
+  nowMs: number,
+): Promise<TlsSecrets> {
+  const { ensemble } = owner;
+  const problems: string[] = [];
+  /** Reads a Secret, and returns undefined if there is a problem with it. */
+  const read = async <T>(name: string, use: (secret: KubeObject | undefined) => T) => {
+    try {
+      return use(await findSecret(client, ensemble.metadata.namespace, name));
+    } catch (error) {
+      problems.push(describeProblem(name, error));
+      return undefined;
+    }
+  };
+  const ours = (secret: KubeObject | undefined): KubeObject | undefined => {
+    if (secret !== undefined) assertOurs(secret, owner);
+    return secret;
+  };
+  const ownName = ownAuthorityName(ensemble);
+  const objects = {
+    authority: needsOwnAuthority(owner) ? await read(ownName, ours) : undefined,
+    members: await read(memberTlsName(ensemble), ours),
+  };
+  const isBlocked = problems.length > 0;
+  const authority = parseOwn(objects.authority, AUTHORITY_ENTRIES);
+  const readSource = async (use: TlsUse): Promise<Source | null> => {
+    const secretName = ensemble.spec.tls[use]?.secretName;
+    if (secretName === undefined) {
+      return authority && { ...authority, secretName: ownName, isOwn: true };
+    }
+    const host = requiredHost(ensemble, use);
+    const stores = await read(secretName, (secret) => parseUsers(secret, host, nowMs));
+    return stores === undefined ? null : { ...stores, secretName, isOwn: false };
+  };
+  const sources = { quorum: await readSource("quorum"), client: await readSource("client") };
+  const mounted = parseMounted(objects.members);
+  return { objects, authority, sources, mounted, isBlocked, problems: [...new Set(problems)] };
+}
+
+export function needsOwnAuthority({ ensemble }: Pick<Owner, "ensemble">): boolean {
+  const { quorum, client } = ensemble.spec.tls;
+  return quorum === undefined || client?.secretName === undefined;
+}
+
+/** Returns an annotation of a Secret; empty if there is none. */
+export function noteOf(secret: KubeObject | undefined, name: string): string {
+  const notes = secret?.metadata["annotations"] as Readonly<Record<string, string>> | undefined;
+  return notes?.[name] ?? "";
+}
+
+async function findSecret(
+  client: KubeClient,
+  namespace: string,
+  name: string,
+): Promise<KubeObject | undefined> {
+  try {
+    return await client.get(SECRET, { namespace, name });
+  } catch (error) {
+    if (error instanceof KubeError && error.code === "NOT_FOUND") return undefined;
+    throw error;
+  }
+}
+
+/** @throws the error itself if it says nothing about the Secret. */
+function describeProblem(name: string, error: unknown): string {
+  if (error instanceof StoreError) return `Secret ${name}: ${error.message}`;
+  if (error instanceof OperatorError) return error.message;
+  if (error instanceof KubeError && error.code === "FORBIDDEN") return error.said;
+  throw error;
+}
+
+function parseUsers(secret: KubeObject | undefined, host: string, nowMs: number): Stores {
+  if (secret === undefined) throw new StoreError("expected it in the namespace of the Ensemble");
+  const stores = parseStores(textsOf(secret), USER_ENTRIES);
+  checkStores(stores, host, nowMs);
+  return stores;
+}
+
+function parseMounted(secret: KubeObject | undefined): TlsSecrets["mounted"] {
+  const parse = (use: TlsUse): Mounted | null => {
+    const stores = parseOwn(secret, tlsEntries(use));
+    const changedMs = Date.parse(noteOf(secret, TLS_NOTES.changed(use))) || 0;
+    return stores && { ...stores, source: noteOf(secret, TLS_NOTES.source(use)), changedMs };
+  };
+  const [quorum, client] = [parse("quorum"), parse("client")];
+  return quorum && client && { quorum, client };
+}
+
+/** Returns null for stores that the operator must write again. */
+function parseOwn(secret: KubeObject | undefined, entries: StoreEntries): Stores | null {
+  try {
+    return secret === undefined ? null : parseStores(textsOf(secret), entries);
+  } catch (error) {
+    if (error instanceof StoreError) return null;
+    throw error;
+  }
+}
+
+function textsOf(secret: KubeObject): Map<string, string> {
+  const entries = Object.entries((secret["data"] ?? {}) as Readonly<Record<string, string>>);
+  return new Map(entries.map(([name, data]) => [name, Buffer.from(data, "base64").toString()]));
+}

@@ -1,0 +1,135 @@
+/**
+ * Carries out the planner's actions on the operator's two Secrets for TLS. A write succeeds only if
+ * the Secret is still as it was read.
+ */
+import { randomBytes } from "node:crypto";
+import { assertDefined } from "../../base/index.ts";
+import { buildChild } from "../desired/child.ts";
+import type { Labels, Owner } from "../desired/child.ts";
+import { ARCHIVER_ENTRY, TLS_USES, memberTlsName, ownAuthorityName } from "../desired/tls.ts";
+import { ownHosts, storeSettings, tlsEntries } from "../desired/tls.ts";
+import type { TlsUse } from "../desired/tls.ts";
+import type { KubeClient, KubeObject } from "../kube/index.ts";
+import { renderSettings } from "../member-settings.ts";
+import type { CertificateAction } from "../plan/ensemble-action.ts";
+import { SECRET } from "../reconcile/resources.ts";
+import { issueLeaf, issueRoot } from "./issue.ts";
+import { TLS_NOTES } from "./read-secrets.ts";
+import type { Mounted, Source, TlsSecrets } from "./read-secrets.ts";
+import { formatCertificates, formatKey } from "./stores.ts";
+import type { KeyStore } from "./stores.ts";
+
+const AUTHORITY_DAYS = 3650;
+const CERTIFICATE_DAYS = 90;
+
+export interface WriteContext {
+  readonly client: KubeClient;
+  readonly owner: Owner;
+  readonly secrets: TlsSecrets;
+  readonly nowMs: number;
+}
+
+interface SecretContent {
+  readonly name: string;
+  readonly annotations: Labels;
+  readonly texts: Labels;
+}
+
+/** @throws KubeError, with CONFLICT or ALREADY_EXISTS if somebody else has written meanwhile. */
+export function writeTlsSecret(action: CertificateAction, context: WriteContext): Promise<void> {
+  const { objects, mounted } = context.secrets;
+  if (action.kind === "createAuthority") {
+    return put(createAuthority(context), objects.authority, context);
+  }
+  const storesOf = (use: TlsUse): Mounted => {
+    if (action.kind === "createStores") {
+      return { ...obtain(use, context), trusted: sourceOf(use, context).trusted, changedMs: 0 };
+    }
+    const before = assertDefined(mounted, "Only existing stores are changed")[use];
+    return use === action.use ? { ...before, ...changeOf(action, before, context) } : before;
+  };
+  return put(formatMounted(storesOf, context.owner), objects.members, context);
+}
+
+function createAuthority({ owner: { ensemble }, nowMs }: WriteContext): SecretContent {
+  // Some clients tell the authorities in a trust store apart only by their names.
+  const commonName = `Ensemble CA ${randomBytes(8).toString("hex")}`;
+  const { key, chain } = issueRoot({ commonName, nowMs, days: AUTHORITY_DAYS });
+  return {
+    name: ownAuthorityName(ensemble),
+    annotations: { [TLS_NOTES.generation]: String(ensemble.spec.tls.caGeneration) },
+    texts: { "tls.key": formatKey(key), "tls.crt": formatCertificates(chain) },
+  };
+}
+
+function changeOf(
+  { use, change }: Extract<CertificateAction, { readonly kind: "changeStores" }>,
+  before: Mounted,
+  context: WriteContext,
+): Partial<Mounted> {
+  const { trusted } = sourceOf(use, context);
+  switch (change) {
+    case "trust": {
+      const old = before.trusted.filter((one) => !trusted.some(({ raw }) => raw.equals(one.raw)));
+      return { trusted: [...trusted, ...old], changedMs: context.nowMs };
+    }
+    case "renew":
+      return obtain(use, context);
+    case "switch":
+      return { ...obtain(use, context), changedMs: context.nowMs };
+    case "distrust":
+      return { trusted };
+  }
+}
+
+/** Gets a key and a certificate from their source. */
+function obtain(use: TlsUse, context: WriteContext): KeyStore & Pick<Mounted, "source"> {
+  const { ensemble } = context.owner;
+  const source = sourceOf(use, context);
+  const request = { commonName: "Ensemble member", nowMs: context.nowMs, days: CERTIFICATE_DAYS };
+  const { key, chain } = source.isOwn
+    ? issueLeaf(request, ownHosts(ensemble, use), source)
+    : source;
+  return { key, chain, source: source.secretName };
+}
+
+function sourceOf(use: TlsUse, { secrets }: WriteContext): Source {
+  return assertDefined(secrets.sources[use], "The planner waits for a usable source");
+}
+
+function formatMounted(storesOf: (use: TlsUse) => Mounted, { ensemble }: Owner): SecretContent {
+  const annotations: Record<string, string> = {};
+  const texts: Record<string, string> = {
+    [ARCHIVER_ENTRY]: [...renderSettings(storeSettings("quorum")), ""].join("\n"),
+  };
+  for (const use of TLS_USES) {
+    const { key, chain, trusted, source, changedMs } = storesOf(use);
+    texts[tlsEntries(use).key] = formatKey(key) + formatCertificates(chain);
+    texts[tlsEntries(use).trusted] = formatCertificates(trusted);
+    annotations[TLS_NOTES.source(use)] = source;
+    if (changedMs > 0) annotations[TLS_NOTES.changed(use)] = new Date(changedMs).toISOString();
+  }
+  return { name: memberTlsName(ensemble), annotations, texts };
+}
+
+/** Creates or replaces a Secret. The labels and annotations of others stay. */
+async function put(
+  { name, annotations, texts }: SecretContent,
+  live: KubeObject | undefined,
+  { client, owner }: WriteContext,
+): Promise<void> {
+  const data = Object.fromEntries(
+    Object.entries(texts).map(([entry, text]) => [entry, Buffer.from(text).toString("base64")]),
+  );
+  const child = { apiVersion: "v1", kind: SECRET.kind, name, annotations, content: { data } };
+  const { metadata, ...rest } = buildChild(owner, child);
+  if (live === undefined) {
+    await client.create(SECRET, { ...rest, metadata: { ...metadata } });
+    return;
+  }
+  const changed = {
+    annotations: { ...(live.metadata["annotations"] as Labels | undefined), ...annotations },
+    ownerReferences: metadata.ownerReferences,
+  };
+  await client.replace(SECRET, { ...live, metadata: { ...live.metadata, ...changed }, data });
+}

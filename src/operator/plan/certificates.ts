@@ -1,0 +1,120 @@
+/**
+ * Keeps the members' Secret in step with the sources of its certificates. Members load it at
+ * different times, so an authority is replaced in three steps: all trust the new one, all show its
+ * certificate, all drop the old one. Each step waits until the members report the one before.
+ * Clients cannot report, so they get time instead. No step needs a quorum, because an expired
+ * certificate may be the reason why there is none.
+ */
+import type { CertificateAction, EnsembleAction, EnsembleStep } from "./ensemble-action.ts";
+import { nameMembers } from "./ensemble-view.ts";
+import type { EnsembleView } from "./ensemble-view.ts";
+import type { Fingerprints, Lifetime, ObservedStores } from "./tls-observed.ts";
+
+/** The part of its life after which a certificate is renewed. */
+const RENEWAL_AGE = 2 / 3;
+/** The part of its life after which its successor waits neither for clients nor silent members. */
+const URGENT_AGE = 5 / 6;
+
+const PURPOSES = { quorum: "between members", client: "for clients" } as const;
+
+type Change = Extract<CertificateAction, { readonly kind: "changeStores" }>["change"];
+
+/** Returns a step about TLS. */
+export function securing(action: EnsembleAction, reason: string): EnsembleStep {
+  return { action, reason, progress: "Securing" };
+}
+
+/** Returns the next step; its action is `none` while clients get time. Null if there is none. */
+export function planCertificates(view: EnsembleView): EnsembleStep | null {
+  const { certificates } = view.observed;
+  if (certificates === undefined || certificates.isBlocked) return null;
+  const { authority, stores, problems, nowMs } = certificates;
+  const create = (reason: string): EnsembleStep => securing({ kind: "createAuthority" }, reason);
+  if (authority === "missing") return create("The ensemble has no authority");
+  if (authority !== "unused") {
+    const isAsked = authority.generation !== view.wanted.tls?.caGeneration;
+    if (isAsked) return create("spec.tls.caGeneration has changed");
+    if (ageOf(authority, nowMs) > RENEWAL_AGE) return create("The authority is due for renewal");
+  }
+  if (stores === null) {
+    const reason = "The members have no usable Secret yet";
+    return problems.length > 0 ? null : securing({ kind: "createStores" }, reason);
+  }
+  const steps = stores.flatMap((one) => planStores(view, one, nowMs) ?? []);
+  return steps.find(({ action }) => action.kind === "changeStores") ?? steps[0] ?? null;
+}
+
+function planStores(
+  view: EnsembleView,
+  stores: ObservedStores,
+  nowMs: number,
+): EnsembleStep | null {
+  const { use, source } = stores;
+  const purpose = PURPOSES[use];
+  const age = ageOf(stores, nowMs);
+  const change = (what: Change, reason: string): EnsembleStep =>
+    securing({ kind: "changeStores", use, change: what }, reason);
+  const members = (must: string, has: (loaded: Fingerprints) => boolean): EnsembleStep | null => {
+    const sids = age > 1 ? [] : findBehind(view, stores, has, age > URGENT_AGE);
+    if (sids.length === 0) return null;
+    return securing({ kind: "wait" }, `${nameMembers(view, sids)} must ${must} ${purpose}`);
+  };
+  const clients = (must: string): EnsembleStep | null => {
+    const untilMs = stores.changedMs + (view.wanted.tls?.overlapMs ?? 0);
+    if (use !== "client" || nowMs >= untilMs) return null;
+    const until = `${new Date(untilMs).toISOString()} (spec.tls.overlapSeconds)`;
+    return securing({ kind: "none" }, `Clients must ${must} before ${until}`);
+  };
+
+  if (!includesAll(stores.trusted, source.trusted)) {
+    return change("trust", `There is a new authority ${purpose}`);
+  }
+  if (!stores.isCurrent || source.isNew || (source.isOwn && age > RENEWAL_AGE)) {
+    if (source.hasSameIssuer) return change("renew", `The certificate ${purpose} is out of date`);
+    // A user who names another Secret has clients that expect its certificate.
+    const isPressing = source.isNew || age > URGENT_AGE;
+    return (
+      members("trust the new authority", ({ trusted }) => includesAll(trusted, source.trusted)) ??
+      (isPressing ? null : clients("trust the new authority")) ??
+      change("switch", `The new authority ${purpose} is trusted`)
+    );
+  }
+  const isShown = ({ certificate }: Fingerprints): boolean => certificate === stores.certificate;
+  if (!includesAll(source.trusted, stores.trusted)) {
+    return (
+      members("load the new certificate", isShown) ??
+      clients("replace their certificates of the old authority") ??
+      change("distrust", `The old authority ${purpose} is no longer used`)
+    );
+  }
+  const isLoaded = (loaded: Fingerprints): boolean =>
+    isShown(loaded) && loaded.trusted.join() === stores.trusted.join();
+  // Nothing depends on this step, so a silent member is no reason to report it.
+  const isDone = findBehind(view, stores, isLoaded, true).length === 0;
+  return isDone ? null : members("load the changed certificates", isLoaded);
+}
+
+/** Returns the running members that may lack something. All others get it when they start. */
+function findBehind(
+  { observed }: EnsembleView,
+  { use }: ObservedStores,
+  has: (loaded: Fingerprints) => boolean,
+  ignoresSilent: boolean,
+): number[] {
+  const behind = observed.members.filter(({ pod, report }) => {
+    if (pod?.hasCertificates !== true || pod.state === "pending") return false;
+    if (report?.tls === undefined) return !ignoresSilent && pod.trouble === null;
+    const loaded = report.tls.loaded[use];
+    return loaded !== null && !has(loaded);
+  });
+  return behind.map(({ sid }) => sid);
+}
+
+/** Returns the part of a life that is over. */
+function ageOf({ startsMs, endsMs }: Lifetime, nowMs: number): number {
+  return (nowMs - startsMs) / (endsMs - startsMs);
+}
+
+function includesAll(all: readonly string[], some: readonly string[]): boolean {
+  return some.every((one) => all.includes(one));
+}

@@ -1,0 +1,130 @@
+/**
+ * Turns TLS on and off. Members in neighbouring stages can connect to each other, so the ensemble
+ * moves one stage at a time, when all members have reached the present one. The stage is recorded
+ * in the status, and the children follow the record.
+ */
+import { TLS_STAGES } from "../api/ensemble-status.ts";
+import type { TlsStage, TlsStatus } from "../api/ensemble-status.ts";
+import { planCertificates, securing } from "./certificates.ts";
+import type { EnsembleStep } from "./ensemble-action.ts";
+import { componentOf, isDue, isHealthy, membersToBe, nameMembers } from "./ensemble-view.ts";
+import type { EnsembleView } from "./ensemble-view.ts";
+import type { WantedTls } from "./ensemble-wanted.ts";
+import { planHandOver } from "./hand-over.ts";
+
+/** Decides on TLS and creates the certificates, before anything else is recorded or created. */
+export function planTlsBeginning(view: EnsembleView): EnsembleStep | null {
+  const { tls: wanted } = view.wanted;
+  if (wanted === undefined) return null;
+  const first = { ...wanted.clients, ...firstStage(view, wanted) };
+  if (!isSame(first, view.observed.recorded.tls)) return record(first, "The ensemble begins");
+  const { stores = null } = view.observed.certificates ?? {};
+  if (first.stage === "Off" || stores !== null) return null;
+  return planCertificates(view) ?? waitForSecrets(view);
+}
+
+function firstStage(view: EnsembleView, wanted: WantedTls): Pick<TlsStatus, "enabled" | "stage"> {
+  const { asked, preset } = wanted;
+  const pods = view.observed.members.flatMap(({ pod }) => pod ?? []);
+  const kept = pods.filter(({ state }) => state !== "terminating");
+  if (kept.length > 0) {
+    // Pods of a former object: the stage must be a neighbour of any that they may be in.
+    const count = kept.filter(({ hasCertificates }) => hasCertificates).length;
+    const isComplete = count === kept.length && view.wanted.import === null;
+    const stage = count === 0 ? "Off" : isComplete ? "Dialling" : "Accepting";
+    return { enabled: asked ?? count > 0, stage };
+  }
+  const enabled = asked ?? preset !== "off";
+  if (!(asked ?? preset === "on")) return { enabled, stage: "Off" };
+  return { enabled, stage: view.wanted.import === null ? "Required" : "Accepting" };
+}
+
+/** Returns the next step of a running ensemble; null if it has the TLS that it should have. */
+export function planTlsStage(view: EnsembleView): EnsembleStep | null {
+  const { tls: wanted } = view.wanted;
+  const { recorded, members } = view.observed;
+  if (wanted === undefined || recorded.phase !== "Running" || view.wanted.isHibernated) return null;
+  const now: TlsStatus = recorded.tls ?? { ...wanted.clients, enabled: false, stage: "Off" };
+  const enabled = wanted.asked ?? now.enabled;
+  if (enabled !== now.enabled) return record({ ...now, enabled }, "spec.tls has changed");
+  if (!enabled) return now.stage === "Off" ? null : move(view, now, -1);
+  if (now.stage === "Off") {
+    const old = members.filter(({ report }) => report?.isSynced && report.tls === undefined);
+    if (old.length > 0 && wanted.asked === null) return null;
+    if (old.length > 0) return waitFor(view, old, "run a version that supports TLS");
+  }
+  const next = { ...now, ...wanted.clients };
+  if (now.stage === "Required" && isSame(next, now)) return planPlainLinks(view);
+  if (!hasWantedCertificates(view)) return waitForSecrets(view);
+  if (!isSame(next, now)) return record(next, "spec.tls.client has changed");
+  return move(view, now, 1);
+}
+
+function move(view: EnsembleView, now: TlsStatus, direction: 1 | -1): EnsembleStep {
+  const stage = TLS_STAGES[TLS_STAGES.indexOf(now.stage) + direction] ?? now.stage;
+  const step = record({ ...now, stage }, `TLS is being turned ${direction > 0 ? "on" : "off"}`);
+  // No member dials with TLS before all pods have certificates. So a stuck roll can be taken back.
+  const isUnfinished = view.observed.members.some(({ pod }) => pod?.hasCertificates === false);
+  return stage === "Off" && isUnfinished ? step : (waitForStage(view, now.stage) ?? step);
+}
+
+function waitForStage(view: EnsembleView, stage: TlsStage): EnsembleStep | null {
+  const { isCurrent, isSettled } = view.observed.children;
+  const behind = membersToBe(view).filter((member) => {
+    const isThere = member.report?.tls?.stage === stage && !isDue(member);
+    return !(isCurrent && isSettled && isThere && isHealthy(view, member));
+  });
+  return behind.length === 0 ? null : waitFor(view, behind, `serve in the TLS stage ${stage}`);
+}
+
+/** Replaces the links from before TLS. A hand-over does that, and clients stay connected. */
+function planPlainLinks(view: EnsembleView): EnsembleStep | null {
+  const { leader, observed } = view;
+  const plain = observed.members.filter(({ report }) => {
+    const { stage = "Required", plainLinks = 0 } = report?.tls ?? {};
+    return stage !== "Required" || plainLinks > 0;
+  });
+  if (plain.length === 0) return null;
+  const waiting = waitForStage(view, "Required");
+  if (waiting !== null || leader === null) return waiting;
+  const reason = "Links without TLS are still open";
+  const handOver = planHandOver(view, leader.sid, {
+    reason,
+    progress: "Securing",
+    mayLead: () => plain.includes(leader),
+  });
+  if (handOver !== null) return handOver;
+  // A single voter cannot hand over.
+  const { sid, pod } = plain.find((member) => componentOf(member.sid) === "observers") ?? {};
+  if (sid === undefined || !pod) return waitFor(view, plain, "restart to end links without TLS");
+  return securing({ kind: "deletePod", sid, uid: pod.uid, reason: "OutOfDate" }, reason);
+}
+
+/** Whether the members' Secret has certificates from the sources that the specification names. */
+function hasWantedCertificates({ observed: { certificates } }: EnsembleView): boolean {
+  if (certificates?.problems.length !== 0) return false;
+  return certificates.stores?.every(({ source }) => !source.isNew) ?? false;
+}
+
+function waitForSecrets({ observed }: EnsembleView): EnsembleStep {
+  const reason = observed.certificates?.problems.join("; ") || "The members need new certificates";
+  return securing({ kind: "wait" }, reason);
+}
+
+function waitFor(
+  view: EnsembleView,
+  members: readonly { readonly sid: number }[],
+  what: string,
+): EnsembleStep {
+  const sids = members.map(({ sid }) => sid);
+  return securing({ kind: "wait" }, `${nameMembers(view, sids)} must ${what}`);
+}
+
+function record(tls: TlsStatus, reason: string): EnsembleStep {
+  return securing({ kind: "recordTls", tls }, reason);
+}
+
+function isSame(one: TlsStatus, other: TlsStatus | undefined): boolean {
+  const fields = ["enabled", "stage", "clientAuthentication", "plaintext"] as const;
+  return fields.every((field) => one[field] === other?.[field]);
+}

@@ -1,0 +1,64 @@
+/** Converts a specification to the planner's input. */
+import type { Ensemble } from "../api/index.ts";
+import type { EnsembleSpec } from "../api/ensemble-spec.ts";
+import { podName } from "../desired/member-names.ts";
+import { askedTls, findTlsKeys } from "../desired/tls.ts";
+import { isLeaderServing } from "../member-settings.ts";
+import type { EnsembleWanted, WantedRestore, WantedTls } from "../plan/ensemble-wanted.ts";
+import { imageOf } from "./desired-children.ts";
+import type { Subject } from "./live-children.ts";
+import { isBeingDeleted } from "./observe-pods.ts";
+
+/** Returns the specification in the planner's form. */
+export function wantedOf({ object, ensemble, restore, defaultImage }: Subject): EnsembleWanted {
+  const { spec } = ensemble;
+  return {
+    nameOf: (sid) => memberName(ensemble, sid),
+    replicas: spec.replicas,
+    observers: spec.observers,
+    isPaused: spec.paused,
+    isHibernated: spec.hibernated,
+    isDeleted: isBeingDeleted(object),
+    isLeaderServing: isLeaderServing(spec.config),
+    import:
+      spec.bootstrap.import === undefined ? null : { takesOver: spec.bootstrap.import.takeOver },
+    restore: restore ?? awaitedRestore(ensemble),
+    recovery: consentOf(spec),
+    tls: wantedTls(ensemble, imageOf(ensemble, defaultImage) === defaultImage),
+    retention: spec.storage.retention,
+  };
+}
+
+/** Returns the name of a member's pod, or the id and address of an imported server. */
+function memberName(ensemble: Ensemble, sid: number): string {
+  const imported = ensemble.status?.importedServers?.find(({ id }) => id === sid);
+  return imported === undefined ? podName(ensemble, sid) : `${sid} (${imported.address})`;
+}
+
+/** Returns the backup that a new ensemble begins with, whose data is not ready yet. */
+function awaitedRestore({ spec, status }: Ensemble): WantedRestore | null {
+  const isBeginning = spec.bootstrap.restore !== undefined && status?.phase === undefined;
+  return isBeginning ? { source: null, zxid: 0n, ensembleUid: null } : null;
+}
+
+function consentOf({ recovery }: EnsembleSpec): EnsembleWanted["recovery"] {
+  if (recovery === undefined) return null;
+  const { survivor, ensembleUid, zxid, acceptDataLoss } = recovery;
+  return { survivor, ensembleUid, zxid: BigInt(zxid), acceptsLoss: acceptDataLoss };
+}
+
+function wantedTls(ensemble: Ensemble, hasOwnImage: boolean): WantedTls {
+  const { client, caGeneration, overlapSeconds } = ensemble.spec.tls;
+  const { clientAuthentication = "Want", plaintext = true } = client ?? {};
+  const byImage = hasOwnImage ? "on" : "ifSupported";
+  // Imported servers may serve clients until the user stops them, and TLS would cut them off.
+  const staysPlain =
+    ensemble.spec.bootstrap.import !== undefined || findTlsKeys(ensemble).length > 0;
+  return {
+    asked: askedTls(ensemble),
+    preset: staysPlain ? "off" : byImage,
+    clients: { clientAuthentication, plaintext },
+    caGeneration,
+    overlapMs: overlapSeconds * 1000,
+  };
+}

@@ -1,0 +1,109 @@
+/**
+ * An ensemble without TLS gets it, then a certificate of the user, and in the end refuses plain
+ * clients. An archiver follows it all the time. `life.test.ts` has an ensemble that forms with TLS
+ * and replaces its own authority.
+ */
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { issueLeaf, issueRoot } from "../../src/operator/certificates/issue.ts";
+import { tlsOptionsOf } from "../../src/operator/certificates/stores.ts";
+import { connect } from "../support/strict-client.ts";
+import {
+  EnsembleOnCluster,
+  installOperator,
+  removeOperator,
+} from "./support/ensemble-on-cluster.ts";
+import { apply, get, kubectl } from "./support/kubectl.ts";
+import { UnderLoad } from "./support/under-load.ts";
+import { HAS_PODS } from "./support/which-cluster.ts";
+
+const NAMESPACE = "tls";
+const DOMAIN = `${NAMESPACE}.svc.cluster.local`;
+const PATIENCE_MS = 240_000;
+const BASE = {
+  replicas: 3,
+  storage: { size: "100Mi" },
+  resources: { requests: { cpu: "10m", memory: "64Mi" } },
+};
+
+const ensemble = new EnsembleOnCluster(NAMESPACE, "zk");
+const named = (name: string) => ({ name, namespace: NAMESPACE });
+
+const request = { nowMs: Date.now(), days: 1 };
+const company = issueRoot({ ...request, commonName: "Company" });
+const issue = (commonName: string, hosts: string[]) =>
+  tlsOptionsOf({
+    ...issueLeaf({ ...request, commonName }, hosts, company),
+    trusted: company.chain,
+  });
+
+async function want(tls: object, reason = "InSync"): Promise<void> {
+  await ensemble.want({ ...BASE, tls: { overlapSeconds: 0, ...tls } });
+  await ensemble.whenReady(PATIENCE_MS);
+  await ensemble.whenReason("TlsInSync", reason, PATIENCE_MS);
+}
+
+/** Connects to the first member, and returns the client's identities. */
+async function logIn(tls?: object, firstConnectTimeoutMs = 30_000): Promise<string> {
+  const [pod] = await ensemble.pods();
+  const access = tls && { tls: { ...tls, servername: `zk.${DOMAIN}` } };
+  const client = await connect(`${pod?.status.podIP}:2181`, { ...access, firstConnectTimeoutMs });
+  return JSON.stringify(await client.whoAmI().finally(() => client.close()));
+}
+
+async function untilArchiverFollowsWithTls(): Promise<void> {
+  const connections = async () => (await ensemble.tls()).flatMap((member) => member.connections);
+  const archiver: unknown = expect.objectContaining({ id: 900, tls: true });
+  await expect.poll(connections, { timeout: PATIENCE_MS, interval: 500 }).toContainEqual(archiver);
+  await expect.poll(async () => (await connections()).filter(({ tls }) => !tls)).toEqual([]);
+}
+
+describe.skipIf(!HAS_PODS)("An ensemble without TLS", () => {
+  let load: UnderLoad;
+
+  beforeAll(async () => {
+    await installOperator();
+    await apply({ apiVersion: "v1", kind: "Namespace", metadata: { name: NAMESPACE } });
+    await want({ enabled: false }, "Off");
+    const ours = (kind: string, spec: object) => {
+      return { apiVersion: "ensemble.dev/v1", kind, metadata: named("zk"), spec };
+    };
+    const spec = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Gi" } } };
+    await apply(
+      { apiVersion: "v1", kind: "PersistentVolumeClaim", metadata: named("archives"), spec },
+      ours("EnsembleBackupStore", { volume: { claimName: "archives" } }),
+      ours("EnsembleBackupSchedule", { ensemble: "zk", store: "zk", schedule: "0 0 1 1 *" }),
+    );
+    load = await UnderLoad.start(ensemble.connectString);
+  }, PATIENCE_MS);
+
+  afterAll(async () => {
+    await kubectl(`delete namespace ${NAMESPACE} --ignore-not-found --timeout=110s`);
+    await removeOperator();
+  }, PATIENCE_MS);
+
+  test("turns it on, for members, its archiver and clients who want it", async () => {
+    await load.during("turn TLS on", () => want({ enabled: true }));
+    const required = { ssl_quorum: true, port_unification: false };
+    expect(await ensemble.tls()).toMatchObject([required, required, required]);
+    await untilArchiverFollowsWithTls();
+    const { data } = await get<{ data: Record<string, string> }>(`cm zk-ca-bundle -n ${NAMESPACE}`);
+    expect(await logIn({ ca: data["ca.crt"] })).not.toContain("x509");
+  });
+
+  test("has lost no session and no acknowledged write", async () => {
+    console.log(load.format());
+    expect(await load.finish()).toEqual([]);
+  });
+
+  test("takes a Secret of the user, and then admits only clients with certificates", async () => {
+    const { key, cert, ca } = issue("zk", [`zk.${DOMAIN}`, `*.zk-members.${DOMAIN}`]);
+    const stringData = { "tls.key": key, "tls.crt": cert, "ca.crt": ca };
+    await apply({ apiVersion: "v1", kind: "Secret", metadata: named("zk-tls"), stringData });
+    await want({ quorum: { secretName: "zk-tls" }, client: { secretName: "zk-tls" } });
+    expect(await logIn(issue("billing", ["billing"]))).toContain("CN=billing");
+    await Promise.all([undefined, { ca }].map((tls) => expect(logIn(tls, 1000)).rejects.toThrow()));
+    // Its kubelet would bring the archiver the new files within a minute and a half.
+    await kubectl(`annotate pod -l ensemble.dev/archives=zk -n ${NAMESPACE} example.com/look=now`);
+    await untilArchiverFollowsWithTls();
+  });
+});
