@@ -60,7 +60,13 @@ async function start(
   const running = await startServer({ config, logger, clock: systemClock });
   onTestFinished(() => running.stop());
   const mode = (): Promise<unknown> => askServerMode("127.0.0.1", running.clientPort);
-  await expect.poll(mode, { interval: 10, timeout: 10_000 }).toBe("standalone");
+  const modeWithTls = async (): Promise<unknown> => {
+    const socket = connectTls({ host: "127.0.0.1", port: running.clientPort, ...as(alice) });
+    socket.write("srvr");
+    return /^Mode: (.*)$/mu.exec((await socket.toArray()).join(""))?.[1];
+  };
+  const ask = config.isClientTlsRequired ? modeWithTls : mode;
+  await expect.poll(ask, { interval: 10, timeout: 10_000 }).toBe("standalone");
   return { plain: running.clientPort, secure: running.secureClientPort };
 }
 
@@ -314,6 +320,18 @@ describe("client.portUnification", () => {
     expect(await whoAmI(plain)).toEqual(["ip 127.0.0.1"]);
     expect(await whoAmI(tls)).toEqual(["ip 127.0.0.1", `x509 ${aliceName}`]);
     await plain.destroy();
+    await tls.destroy();
+  });
+
+  test("accepts only clients with TLS under ensemble.ssl.required", async () => {
+    const required = "ensemble.ssl.required=true";
+    await expect(start([required])).rejects.toThrow("client.portUnification=true to be set");
+    const { plain: port } = await start(["client.portUnification=true", required]);
+    const plain = await RawClient.dial(port);
+    plain.write(connectRequest());
+    await expect(plain.connectResponse()).rejects.toThrow();
+    const tls = await RawClient.dialTls(port, as(alice));
+    expect(await whoAmI(tls)).toContain(`x509 ${aliceName}`);
     await tls.destroy();
   });
 

@@ -63,6 +63,19 @@ describe("parseMemberState()", () => {
     }
   });
 
+  test.each([
+    [false, false, "Off"],
+    [false, true, "Accepting"],
+    [true, true, "Dialling"],
+    [true, false, "Required"],
+  ])("reads sslQuorum=%s and portUnification=%s as stage %s", (dials, takesBoth, stage) => {
+    const loaded = { quorum: { certificate: "AA", trusted: ["BB"] }, client: null };
+    const tls = { ssl_quorum: dials, port_unification: takesBoth, plain_links: 2, ...loaded };
+    expect(parseMemberState({ ...FOLLOWER, tls }).tls).toEqual({ stage, plainLinks: 2, loaded });
+    const wrong = { ...tls, client: { certificate: "AA", trusted: [7] } };
+    expect(() => parseMemberState({ ...FOLLOWER, tls: wrong })).toThrow(MemberError);
+  });
+
   test("accepts a partial state from a member that is recovering", () => {
     expect(parseMemberState({ server_id: 2, role: "recovering" })).toMatchObject({
       role: "recovering",
