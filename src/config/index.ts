@@ -9,6 +9,7 @@ export { describeConfigKeys } from "./describe-config-keys.ts";
 export { editProperties } from "./edit-properties.ts";
 export { FOUR_LETTER_WORDS } from "./four-letter-words.ts";
 export { CONFIG_KEYS, findConfigKey, formatProperty, isUsedText } from "./keys/index.ts";
+export type { IdentityLimits, LimitRule, Limits } from "./identity-limits.ts";
 export { readJvmFlags } from "./jvm-flags.ts";
 export type { JvmFlags } from "./jvm-flags.ts";
 export type { KerberosSettings } from "./kerberos-settings.ts";

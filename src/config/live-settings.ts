@@ -3,6 +3,7 @@
  * and read it each time they need a value. Only `SettingsInForce` changes it. `ConfigKey.live`
  * marks the keys that these settings come from.
  */
+import type { IdentityLimits } from "./identity-limits.ts";
 import type { QuorumTlsSettings } from "./port-tls.ts";
 
 /** The current values of the live settings. */
@@ -22,6 +23,8 @@ export interface LiveSettings {
   readonly globalOutstandingLimit: number;
   /** How fast sessions may be opened. */
   readonly connectionThrottle: ConnectionThrottleSettings;
+  /** The limits of each identity. @default none */
+  readonly identityLimits: IdentityLimits;
   /** The four-letter words that are answered. @default srvr */
   readonly fourLetterWords: ReadonlySet<string>;
   /** TLS for new connections between servers; null when there is none. */

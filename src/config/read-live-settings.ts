@@ -4,6 +4,7 @@
  */
 import type { ConfigValues } from "./config-values.ts";
 import { parseFourLetterWords } from "./four-letter-words.ts";
+import { readIdentityLimits } from "./read-identity-limits.ts";
 import type { ConnectionThrottleSettings, LiveSettings } from "./live-settings.ts";
 
 /** Reads the live settings. @throws ConfigError for a value out of its range. */
@@ -19,6 +20,7 @@ export function readLiveSettings(
     maxCnxns: values.integer("maxCnxns"),
     globalOutstandingLimit: values.integer("globalOutstandingLimit"),
     connectionThrottle: readConnectionThrottle(values),
+    identityLimits: readIdentityLimits(values),
     fourLetterWords: parseFourLetterWords(
       values.text("4lw.commands.whitelist"),
       values.boolean("readonlymode.enabled"),

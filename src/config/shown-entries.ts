@@ -5,6 +5,7 @@ import type { Property } from "./properties.ts";
 type ShownEntry = readonly [key: string, value: string];
 
 export function showEntry({ key, value }: Property): ShownEntry {
+  if (value.startsWith("digest:")) return [key, "***"];
   return [key, /passw|secret|superDigest|operatorDigest/iu.test(key) ? "***" : value];
 }
 

@@ -50,7 +50,8 @@ export function isLeaderServing(config: Settings): boolean {
  * a member starts.
  */
 export function withoutLiveSettings(text: string): string {
-  const isLive = (line: string): boolean => LIVE_KEYS.some((key) => line.startsWith(`${key}=`));
+  const starts = LIVE_KEYS.map((key) => (key.endsWith(".*") ? key.slice(0, -1) : `${key}=`));
+  const isLive = (line: string): boolean => starts.some((start) => line.startsWith(start));
   return text
     .split("\n")
     .filter((line) => !isLive(line))

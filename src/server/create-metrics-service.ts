@@ -76,6 +76,7 @@ function readGauges(parts: ServerParts): ServerGauges {
       ? synced(replica.peer.learners(), "observers").length
       : null,
     leader: config.replicated ? readLeaderGauges(parts) : null,
+    usageByRule: processor.accounts.usageByRule,
     quotas: readQuotaGauges(tree),
     quotaRefusals: quotaReport.refusals,
     isQuorumPortMissing: replica.ports.problem !== undefined,

@@ -11,6 +11,7 @@ import { ReadService, WatchTable, isAllowed } from "../tree/index.ts";
 import type { DataTree } from "../tree/index.ts";
 import { Perms, formatHex, sessionPassword } from "../wire/index.ts";
 import type { Acl, ConnectRequest, Id, WireError } from "../wire/index.ts";
+import { Accounts } from "./accounts/index.ts";
 import { ClientAuthenticator } from "./auth/index.ts";
 import type { ClientConnection, ClientGate } from "./clients/client-connection.ts";
 import { ClientPorts } from "./clients/client-ports.ts";
@@ -37,6 +38,7 @@ export class TreeServer implements ClientGate {
   readonly lastZxid: bigint;
   readonly statistics = new ConnectionStatistics();
   readonly limits: RequestLimits;
+  readonly accounts: Accounts;
   readonly clickHouse = false;
   readonly metrics: ServerMetrics;
   readonly authenticator: ClientAuthenticator;
@@ -58,6 +60,7 @@ export class TreeServer implements ClientGate {
     this.#complaints = new RateLimitedLog(logger, clock);
     this.reads = new ReadService(tree, this.#watches, { skipAcl: false });
     this.lastZxid = tree.lastProcessedZxid;
+    this.accounts = new Accounts(live, clock, this.#complaints);
     this.limits = new RequestLimits(requestLimits, live);
     this.metrics = new ServerMetrics(clock.monotonicMs());
     this.authenticator = new ClientAuthenticator(auth, logger);
@@ -157,6 +160,7 @@ export class TreeServer implements ClientGate {
   closed(connection: ClientConnection): void {
     this.#connections.delete(connection);
     this.#watches.removeWatcher(connection);
+    this.accounts.keep();
   }
 
   replyTooLong(): void {

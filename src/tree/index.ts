@@ -18,4 +18,4 @@ export { SessionTracker } from "./session-tracker.ts";
 export type { SessionOwner } from "./session-tracker.ts";
 export { TreeRecovery } from "./tree-recovery.ts";
 export { WatchTable } from "./watches.ts";
-export type { Watcher } from "./watches.ts";
+export type { WatchAllowance, Watcher } from "./watches.ts";

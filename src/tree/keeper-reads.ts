@@ -41,8 +41,8 @@ export function keeperNodes(): ReadonlyMap<string, ZNode> {
 export interface KeeperReading {
   readonly tree: DataTree;
   mayRead(node: ZNode, perms: number): boolean;
-  /** Sets a watch on the children of an existing node. */
-  watchChildren(path: string): void;
+  /** Sets a watch on the children of an existing node; false if the client has too many. */
+  watchChildren(path: string): boolean;
 }
 
 /** Decodes the body of a read and appends its reply; returns the error code. */
@@ -68,7 +68,7 @@ export function serveKeeperRead(
   if (isRevealing && !children.every(([, child]) => reading.mayRead(child, Perms.read))) {
     return ErrorCode.noAuth;
   }
-  if (watch) reading.watchChildren(path);
+  if (watch && !reading.watchChildren(path)) return ErrorCode.quotaExceeded;
   const listed = children.filter(([, child]) => isListed(child, listType));
   writer.writeInt(listed.length);
   for (const [childPath] of listed) writer.writeString(baseName(childPath));

@@ -174,6 +174,11 @@ export class ReadService {
     return this.#skipAcl || isAllowed(this.#tree.aclOf(node), perms, authInfo);
   }
 
+  /** Sets a watch, if the read may set any. Returns false if the client has too many. */
+  #watch(path: string, type: number, { watcher }: Reading): boolean {
+    return watcher === null || this.#watches.request(path, type, watcher);
+  }
+
   #nodeAt(path: string): ZNode | undefined {
     return this.#tree.getNode(path) ?? this.#keeperNodes?.get(path);
   }
@@ -184,9 +189,9 @@ export class ReadService {
     const node = this.#nodeAt(path);
     if (node === undefined) return ErrorCode.noNode;
     if (!this.#mayRead(node, Perms.read, context.authInfo)) return ErrorCode.noAuth;
-    if (context.watcher !== null) {
-      if (watch) this.#watches.addData(path, context.watcher);
-      if (this.#keeperNodes?.get(path) === node) this.#keeperClients.add(context.watcher);
+    if (watch && !this.#watch(path, WatcherType.data, context)) return ErrorCode.quotaExceeded;
+    if (context.watcher !== null && this.#keeperNodes?.get(path) === node) {
+      this.#keeperClients.add(context.watcher);
     }
     node.writeData(writer);
     writeNodeStat(writer, node);
@@ -201,7 +206,7 @@ export class ReadService {
     if (node !== undefined && !this.#mayRead(node, Perms.read, context.authInfo)) {
       return ErrorCode.noAuth;
     }
-    if (watch && context.watcher !== null) this.#watches.addData(path, context.watcher);
+    if (watch && !this.#watch(path, WatcherType.data, context)) return ErrorCode.quotaExceeded;
     if (node === undefined) return ErrorCode.noNode;
     writeNodeStat(writer, node);
     return ErrorCode.ok;
@@ -218,7 +223,7 @@ export class ReadService {
     const node = this.#nodeAt(path);
     if (node === undefined) return ErrorCode.noNode;
     if (!this.#mayRead(node, Perms.read, context.authInfo)) return ErrorCode.noAuth;
-    if (watch && context.watcher !== null) this.#watches.addChild(path, context.watcher);
+    if (watch && !this.#watch(path, WatcherType.children, context)) return ErrorCode.quotaExceeded;
     writer.writeInt(node.childCount);
     if (node.childPaths !== null) {
       const nameAt = path.length === 1 ? 1 : path.length + 1;
@@ -303,9 +308,7 @@ export class ReadService {
     return serveKeeperRead(type, reader, writer, {
       tree: this.#tree,
       mayRead: (node, perms) => this.#mayRead(node, perms, context.authInfo),
-      watchChildren: (path) => {
-        if (context.watcher !== null) this.#watches.addChild(path, context.watcher);
-      },
+      watchChildren: (path) => this.#watch(path, WatcherType.children, context),
     });
   }
 
@@ -347,9 +350,11 @@ export class ReadService {
   #addWatch(reader: JuteReader, writer: JuteWriter, watcher: Watcher): number {
     const path = reader.readString() ?? "";
     const mode = reader.readInt();
-    if (mode === WatchMode.persistent) this.#watches.addPersistent(path, watcher);
-    else if (mode === WatchMode.persistentRecursive) this.#watches.addRecursive(path, watcher);
+    let type: number;
+    if (mode === WatchMode.persistent) type = WatcherType.persistent;
+    else if (mode === WatchMode.persistentRecursive) type = WatcherType.persistentRecursive;
     else throw new WireError("bad-value", `Cannot decode request: watch mode ${mode}`);
+    if (!this.#watches.request(path, type, watcher)) return ErrorCode.quotaExceeded;
     // The body is an ErrorResponse.
     writer.writeInt(ErrorCode.ok);
     return ErrorCode.ok;

@@ -11,8 +11,18 @@
 import { EventType, parentPath } from "../wire/index.ts";
 import type { Acl } from "../wire/index.ts";
 
+/** Counts and limits the watches of a watcher. */
+export interface WatchAllowance {
+  /** Decides on a request for one more watch. */
+  grantWatch(): boolean;
+  /** Called when watches were added or, with a negative number, removed. */
+  countWatches(change: number): void;
+}
+
 /** A receiver of watch events: a client's connection. Compared by identity. */
 export interface Watcher {
+  /** Absent if its watches are neither counted nor limited. */
+  readonly meter?: WatchAllowance;
   /**
    * Receives an event at `path`. `acl` is the ACL of the node, or its last ACL if the node was
    * deleted. A client that lacks READ in it must not be notified. An empty `acl` means that no
@@ -102,6 +112,18 @@ export class WatchTable {
    */
   addRecursive(path: string, watcher: Watcher): void {
     this.#recursive.add(path, watcher);
+  }
+
+  /**
+   * Adds a watch of one type (a `WatcherType` other than `any`). Returns false if the watcher's
+   * allowance refuses it. A watch that exists already is never refused.
+   */
+  request(path: string, type: number, watcher: Watcher): boolean {
+    const table = this.#ofType(type)[0]!;
+    if (table.has(path, watcher)) return true;
+    if (watcher.meter?.grantWatch() === false) return false;
+    table.add(path, watcher);
+    return true;
   }
 
   /** Whether `watcher` has a watch of the type (a `WatcherType`) at `path`. */
@@ -218,6 +240,7 @@ class PathTable {
     else if (paths.has(path)) return;
     else paths.add(path);
     this.count += 1;
+    watcher.meter?.countWatches(1);
     const present = this.#byPath.get(path);
     if (present === undefined) this.#byPath.set(path, watcher);
     else if (present instanceof Set) present.add(watcher);
@@ -240,6 +263,7 @@ class PathTable {
     if (paths === undefined) return;
     this.#byWatcher.delete(watcher);
     this.count -= paths.size;
+    watcher.meter?.countWatches(-paths.size);
     for (const path of paths) this.#dropFromPath(path, watcher);
   }
 
@@ -261,6 +285,7 @@ class PathTable {
     const paths = this.#byWatcher.get(watcher);
     if (paths === undefined || !paths.delete(path)) return;
     this.count -= 1;
+    watcher.meter?.countWatches(-1);
     if (paths.size === 0) this.#byWatcher.delete(watcher);
   }
 

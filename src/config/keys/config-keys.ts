@@ -14,6 +14,7 @@ import { nearestName } from "../../base/index.ts";
 import { ADMIN_KEYS, CLIENT_KEYS } from "./config-keys-client.ts";
 import { SECURITY_KEYS } from "./config-keys-security.ts";
 import type { ConfigKey } from "./config-key.ts";
+import { IDENTITY_LIMIT_KEYS } from "./config-keys-identities.ts";
 import { LIMIT_KEYS } from "./config-keys-limits.ts";
 import { OBSERVER_KEYS } from "./config-keys-observers.ts";
 import { FOREIGN_KEYS, JVM_KEYS } from "./config-keys-foreign.ts";
@@ -26,6 +27,7 @@ import { PORT_TLS_KEYS } from "./config-keys-tls.ts";
 export const CONFIG_SECTIONS: readonly { title: string; keys: readonly ConfigKey[] }[] = [
   { title: "Clients", keys: CLIENT_KEYS },
   { title: "Throttles and limits", keys: LIMIT_KEYS },
+  { title: "Limits per identity", keys: IDENTITY_LIMIT_KEYS },
   { title: "Disk", keys: [...DISK_KEYS, ...ENCRYPTION_KEYS] },
   { title: "Quorum", keys: QUORUM_KEYS },
   { title: "Observers", keys: OBSERVER_KEYS },

@@ -3,6 +3,7 @@
  * command runs, the state of the server and the rights of the caller are checked.
  */
 import type { Logger } from "../../observe/index.ts";
+import { accountCommands } from "./account-commands.ts";
 import { refuseCaller } from "./admin-access.ts";
 import type { AdminCommand, CommandResult } from "./admin-command.ts";
 import type { Method } from "./allowed-methods.ts";
@@ -43,6 +44,7 @@ export class AdminCommands {
     this.#traceMask = traceMask;
     this.#commands = [
       ...reportCommands,
+      ...accountCommands,
       ...quorumCommands,
       ...leadershipCommands,
       ...memberCommands,

@@ -9,6 +9,7 @@ import type { Storage } from "../../storage/index.ts";
 import type { DataTree, WatchTable } from "../../tree/index.ts";
 import type { QuorumConfig, ServerSpec } from "../../wire/index.ts";
 import type { Learner } from "../../zab/index.ts";
+import type { Accounts } from "../accounts/index.ts";
 import type { ClientConnection } from "../clients/client-connection.ts";
 import type { ServerConfig } from "../../config/index.ts";
 import type { LeaderSessions } from "../sessions/leader-sessions.ts";
@@ -36,6 +37,7 @@ export interface ClientSide {
   /** Whether clients are served without a quorum, and may only read. */
   readonly isReadOnly: boolean;
   readonly watches: WatchTable;
+  readonly accounts: Accounts;
   readonly leadership: Leadership;
   /** Tracks sessions and their expiry on a leader; undefined on other servers. */
   readonly leading: LeaderSessions | undefined;

@@ -22,6 +22,7 @@ import {
   readSetWatches,
 } from "../../wire/index.ts";
 import type { Acl, EventType, Id, TxnHeader } from "../../wire/index.ts";
+import { Meter } from "../accounts/index.ts";
 import type { Identity } from "../auth/index.ts";
 import type { AcceptedClient, ConnectionGate } from "./connection-gate.ts";
 import { RequestWait } from "../limits/index.ts";
@@ -74,6 +75,7 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
   /** Whether it is in the list of connections with output. */
   isDirty = false;
   readonly count: RequestCount;
+  readonly meter: Meter;
   readonly frames: FramedSocket;
   readonly #gate: ClientGate;
   /** Replies written here are sent at the end of the turn. */
@@ -88,6 +90,7 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
   #atOnceMs = 0;
   /** Time of the client's ConnectRequest. */
   #helloAtMs = 0;
+  #isNewSession = false;
 
   constructor(socket: Socket, gate: ClientGate, frameBytesMax: number, client: AcceptedClient) {
     this.socket = socket;
@@ -99,9 +102,10 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
     this.connectedAtMs = gate.nowMs();
     this.identity = gate.authenticator.begin(this.remoteAddress, client.subject);
     this.count = new RequestCount(gate);
+    this.meter = new Meter(gate.accounts, this);
     this.frames = new FramedSocket(socket, this, frameBytesMax);
     this.#pending = new PendingRequests(this, gate);
-    this.#replies = new ReplyWriter(this.frames.out, gate, this.activity);
+    this.#replies = new ReplyWriter(this.frames.out, gate, this.activity, this.meter);
   }
 
   /** Identities of the client; its address is one of them. */
@@ -206,6 +210,16 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
     return this.#gate.fourLetterWord(this, word, rest);
   }
 
+  admitFrame(buffer: Buffer, offset: number, end: number): boolean {
+    // A frame without a whole header is refused when it is read.
+    if (this.#stage !== "open" || end - offset < 8) return true;
+    return this.meter.admit(buffer, offset, end);
+  }
+
+  endDelay(): void {
+    this.frames.release(HoldReason.delayed);
+  }
+
   receiveFrame(buffer: Buffer, offset: number, end: number): void {
     if (this.#stage === "open") {
       this.#receiveRequest(buffer, offset, end);
@@ -214,7 +228,9 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
       this.frames.hold(HoldReason.connecting);
       this.#helloAtMs = this.#gate.nowMs();
       this.count.received(end - offset);
-      this.#gate.connect(this, readConnectRequest(this.#reader.reset(buffer, offset, end)));
+      const request = readConnectRequest(this.#reader.reset(buffer, offset, end));
+      this.#isNewSession = request.sessionId === 0n;
+      this.#gate.connect(this, request);
     }
   }
 
@@ -241,6 +257,7 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
   socketClosed(): void {
     if (this.#stage === "open") this.#gate.metrics.connectionsDropped += 1;
     this.#stage = "closing";
+    this.meter.close();
     this.#pending.abandon();
     this.#gate.closed(this);
   }
@@ -256,6 +273,11 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
       this.#authenticate(xid, type, reader);
     } else if (!this.identity.isAdmitted) {
       this.#reply(xid, 0n, ErrorCode.sessionClosedRequireSaslAuth);
+      this.end();
+    } else if (!this.meter.seat(this.#isNewSession && !this.isMovedAway)) {
+      // The session owns nothing yet. If it stayed, the client would resume it and be let in.
+      this.#gate.endLocal(this);
+      this.#reply(xid, this.#gate.lastZxid, ErrorCode.quotaExceeded);
       this.end();
     } else if (this.#wait.isTooLong(type)) {
       if (this.#pending.length === 0) this.#reply(xid, this.#gate.lastZxid, ErrorCode.throttledOp);
@@ -289,6 +311,7 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
       this.#replies.end(this.#replies.begin(Xid.ping, this.#gate.lastZxid, ErrorCode.ok));
     } else if (type === OpCode.setWatches || type === OpCode.setWatches2) {
       const watches = readSetWatches(reader, type === OpCode.setWatches2);
+      this.meter.restoring(watches);
       this.#gate.reads.setWatches(watches, this);
       this.#reply(xid, this.#gate.lastZxid, ErrorCode.ok);
     } else if (isReadOp(type, this.#gate.clickHouse)) {

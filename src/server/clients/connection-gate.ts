@@ -5,6 +5,7 @@
  */
 import type { ReadService } from "../../tree/index.ts";
 import type { Acl, ConnectRequest, Id, WireError } from "../../wire/index.ts";
+import type { Accounts } from "../accounts/index.ts";
 import type { ClientAuthenticator } from "../auth/index.ts";
 import type { WordOutcome } from "./framed-socket.ts";
 import type { RequestLimits } from "../limits/index.ts";
@@ -25,6 +26,7 @@ export interface ConnectionGate<Connection> {
   readonly lastZxid: bigint;
   readonly statistics: ConnectionStatistics;
   readonly limits: RequestLimits;
+  readonly accounts: Accounts;
   /** Whether the operations of ClickHouse Keeper are supported. */
   readonly clickHouse: boolean;
   readonly metrics: ServerMetrics;
@@ -34,7 +36,7 @@ export interface ConnectionGate<Connection> {
   connect(connection: Connection, request: ConnectRequest): void;
   /** Submits a write or a closeSession; the connection gets the transaction when it is applied. */
   submit(connection: Connection, request: ClientRequest): void;
-  /** Ends the local session of the client, at its request. */
+  /** Ends the client's session without waiting for a transaction: a local or a refused one. */
   endLocal(connection: Connection): void;
   sync(connection: Connection, path: string): void;
   touch(connection: Connection): void;

@@ -6,6 +6,7 @@
  * instead of a frame's length.
  */
 import type { Socket } from "node:net";
+import { Fifo } from "../../base/index.ts";
 import { FrameDecoder, JuteWriter, WireError } from "../../wire/index.ts";
 
 /** Reasons to hold frames back; they flow when no reason is left. */
@@ -18,6 +19,8 @@ export const HoldReason = {
   throttled: 4,
   /** The leadership is changing hands. */
   handOver: 8,
+  /** The receiver has put a frame off: the client's identity is above its rate. */
+  delayed: 16,
 } as const;
 
 export type HoldReason = (typeof HoldReason)[keyof typeof HoldReason];
@@ -32,6 +35,8 @@ export type WordOutcome = "frame" | "word" | "more";
 export interface FrameReceiver {
   /** Handles the first four bytes of the stream; `rest` has the bytes received after them. */
   receiveWord(word: string, rest: Buffer): WordOutcome;
+  /** Asked before each frame. After false, the frame is held until `delayed` is released. */
+  admitFrame(buffer: Buffer, offset: number, end: number): boolean;
   /**
    * Handles a frame: `[offset, end)` of `buffer`, valid during the call only.
    *
@@ -63,7 +68,7 @@ export class FramedSocket {
   #head: Buffer | null = Buffer.alloc(0);
   #holds = 0;
   /** Frames received while frames are held back. */
-  #held: Buffer[] = [];
+  readonly #held = new Fifo<Buffer>();
   #isDelivering = false;
   #isPaused = false;
   #isEnded = false;
@@ -154,7 +159,7 @@ export class FramedSocket {
 
   readonly #onFrame = (buffer: Buffer, offset: number, end: number): void => {
     if (this.#isEnded) return;
-    if (this.#held.length > 0 || this.#isBlocked()) {
+    if (this.#held.length > 0 || this.#isBlocked() || !this.#admit(buffer, offset, end)) {
       this.#held.push(Buffer.from(buffer.subarray(offset, end)));
     } else {
       this.#receiver.receiveFrame(buffer, offset, end);
@@ -165,19 +170,23 @@ export class FramedSocket {
     if (this.#isDelivering) return;
     this.#isDelivering = true;
     const held = this.#held;
-    let count = 0;
     try {
-      while (count < held.length && !this.#isEnded && !this.#isBlocked()) {
-        const frame = held[count]!;
-        count += 1;
+      for (let frame = held.peek(); frame !== undefined; frame = held.peek()) {
+        if (this.#isEnded || this.#isBlocked() || !this.#admit(frame, 0, frame.length)) break;
+        held.shift();
         this.#receiver.receiveFrame(frame, 0, frame.length);
       }
     } catch (error) {
       this.#refuse(error);
     }
-    this.#held = held.slice(count);
     this.#isDelivering = false;
     this.#pauseOrResume();
+  }
+
+  #admit(buffer: Buffer, offset: number, end: number): boolean {
+    if (this.#receiver.admitFrame(buffer, offset, end)) return true;
+    this.hold(HoldReason.delayed);
+    return false;
   }
 
   #isBlocked(): boolean {

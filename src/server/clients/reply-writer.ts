@@ -4,6 +4,7 @@
  */
 import { ErrorCode, KeeperState, Xid } from "../../wire/index.ts";
 import type { EventType, JuteWriter } from "../../wire/index.ts";
+import type { Meter } from "../accounts/index.ts";
 import type { ServerMetrics } from "../metrics/index.ts";
 import type { ConnectionActivity, ConnectionStatistics } from "../metrics/statistics.ts";
 
@@ -18,11 +19,18 @@ export class ReplyWriter {
   readonly out: JuteWriter;
   readonly #counters: ReplyCounters;
   readonly #activity: ConnectionActivity;
+  readonly #meter: Meter;
 
-  constructor(out: JuteWriter, counters: ReplyCounters, activity: ConnectionActivity) {
+  constructor(
+    out: JuteWriter,
+    counters: ReplyCounters,
+    activity: ConnectionActivity,
+    meter: Meter,
+  ) {
     this.out = out;
     this.#counters = counters;
     this.#activity = activity;
+    this.#meter = meter;
   }
 
   /** Begins a reply; returns the frame to pass to `end`. */
@@ -48,6 +56,7 @@ export class ReplyWriter {
     this.countSent();
     const bytes = this.out.length - frame - 4;
     this.#counters.metrics.responseSizes.note(bytes);
+    this.#meter.sent(bytes);
     return bytes;
   }
 

@@ -13,6 +13,7 @@ import { clientRows } from "./client-metric-rows.ts";
 import { counter, detailed, gauge, summary } from "./metric-row.ts";
 import type { QuotaGauge } from "./quota-gauges.ts";
 import type { HistogramRow, LabelledRow, MetricRow, Reading } from "./metric-row.ts";
+import { accountRows } from "./account-metric-rows.ts";
 import { tlsRows } from "./tls-metric-rows.ts";
 
 const stateRows: readonly MetricRow[] = [
@@ -307,6 +308,7 @@ export const METRIC_ROWS: readonly MetricRow[] = [
   ...quotaRows,
   ...quorumRows,
   ...ownRows,
+  ...accountRows,
   ...tlsRows,
 ];
 

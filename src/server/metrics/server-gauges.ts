@@ -2,6 +2,7 @@
  * Values that are read from a server's state when its metrics are requested. The server provides
  * them; `metric-table.ts` defines the names under which they are exported.
  */
+import type { Usage } from "../accounts/index.ts";
 import type { Summary } from "../../observe/index.ts";
 import type { FileDescriptors } from "./file-descriptors.ts";
 import type { QuotaGauge } from "./quota-gauges.ts";
@@ -53,6 +54,8 @@ export interface ServerGauges {
   readonly quotas: readonly QuotaGauge[];
   /** Requests refused because of a quota, by the first component of the quota's path. */
   readonly quotaRefusals: ReadonlyMap<string, number>;
+  /** The sums of the accounts under each rule of `ensemble.limits`. */
+  readonly usageByRule: ReadonlyMap<string, Usage>;
   /** Whether this server cannot open its quorum port: if it led, learners could not connect. */
   readonly isQuorumPortMissing: boolean;
   /** Null on a server without TLS. */

@@ -12,6 +12,7 @@ import type { TreeListener, TxnResult } from "../../tree/index.ts";
 import { OpCode, Perms, formatHex } from "../../wire/index.ts";
 import type { Acl, ConnectRequest, DecodedTxn, Id, WireError } from "../../wire/index.ts";
 import type { PeerEvent } from "../../zab/index.ts";
+import { Accounts } from "../accounts/index.ts";
 import type { AuditTrail } from "../audit/index.ts";
 import { createsEphemeral } from "./ephemeral-request.ts";
 import { ClientAuthenticator } from "../auth/index.ts";
@@ -60,6 +61,7 @@ interface AttachedParts {
 export class RequestProcessor implements ReplicaListener, ClientGate {
   readonly statistics = new ConnectionStatistics();
   readonly limits: RequestLimits;
+  readonly accounts: Accounts;
   readonly #admission: ClientAdmission;
   readonly metrics: ServerMetrics;
   readonly authenticator: ClientAuthenticator;
@@ -81,6 +83,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     this.limits = new RequestLimits(config.requestLimits, config.live, () =>
       this.#shareOfRequests(),
     );
+    this.accounts = new Accounts(config.live, clock, options.complaints);
     this.#admission = new ClientAdmission(options, this.statistics);
     this.#readOnly = new ReadOnlyMode(config, clock.monotonicMs());
     this.authenticator = new ClientAuthenticator(config.auth, logger, options.kerberos);
@@ -302,6 +305,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
       this.#sessions.begin(true);
     }
     if (this.isReadOnly || this.#replica.isServing) this.#sessions.keep();
+    this.accounts.keep();
     if (!this.#hold.isKeeping) this.#flushDirty();
   }
 

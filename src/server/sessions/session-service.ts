@@ -171,10 +171,10 @@ export class SessionService {
     this.#submitCreation(connection);
   }
 
-  /** Ends a local session at the request of its client. */
+  /** Ends a local session at the request of its client, or a new session that is refused. */
   endLocal({ sessionId }: ClientConnection): void {
     if (!this.#local.has(sessionId)) {
-      // The session became global while the request waited.
+      // The session is a refused one, or became global while the request waited.
       this.#host.submitSession(sessionId, OpCode.closeSession, noBody);
     }
     this.#local.remove(sessionId);

@@ -87,6 +87,8 @@ describe("renderMemberSettings()", () => {
     expect(live.digest).not.toBe(digest);
     const prefixed = { "zookeeper.maxCnxns": 9, "4lw.commands.whitelist": "*" };
     expect(settingsOf({ config: { ...config, ...prefixed } }).restartHash).toBe(restartHash);
+    const rule = { "ensemble.limits.a.identity": "sasl:a", "ensemble.limits.a.watches": 9 };
+    expect(settingsOf({ config: { ...config, ...rule } }).restartHash).toBe(restartHash);
     expect(settingsOf({ config: { ...config, tickTime: 501 } }).restartHash).not.toBe(restartHash);
     expect(settingsOf({ config: { ...config, snapCount: 9 } }).restartHash).not.toBe(restartHash);
   });

@@ -35,6 +35,7 @@ function reading(gauges: Partial<Reading["gauges"]> = {}): Reading {
       syncedObservers: 0,
       leader: null,
       logPendingBytes: 0,
+      usageByRule: new Map(),
       quotas: [],
       quotaRefusals: new Map(),
       isQuorumPortMissing: false,

@@ -8,6 +8,7 @@ import type { Socket } from "node:net";
 import { nullLogger } from "../../../src/observe/index.ts";
 import { ClientConnection } from "../../../src/server/clients/client-connection.ts";
 import { parseServerConfig } from "../../../src/config/index.ts";
+import type { LiveSettings } from "../../../src/config/index.ts";
 import { RateLimitedLog } from "../../../src/server/limits/index.ts";
 import { ServerMetrics } from "../../../src/server/metrics/index.ts";
 import type { Replica } from "../../../src/server/replica/replica.ts";
@@ -33,6 +34,8 @@ import {
 import type { QuorumPacket } from "../../../src/wire/index.ts";
 
 const CONFIG = "dataDir=/data\nclientPort=2181\ntickTime=2000\n";
+/** The super user is `super:test`. */
+const SUPER = "DigestAuthenticationProvider.superDigest=super:D/InIHSb7yEEbrWz8b9l71RjZJU=";
 const LEADER_LINK = 7;
 const TIMEOUT_MS = 10_000;
 
@@ -48,12 +51,15 @@ export class ScriptedServer {
   readonly #requests: QuorumPacket[] = [];
   readonly #syncs: unknown[] = [];
   readonly #preparer: Preparer;
+  readonly #live: LiveSettings;
   #nowMs = 1_000_000;
   #lastZxid = 0x1_0000_0000n;
 
-  constructor() {
-    const clock = { monotonicMs: () => this.#nowMs, wallMs: () => this.#nowMs };
-    const config = parseServerConfig(CONFIG, "zoo.cfg", () => null);
+  /** @param monotonicMs - the clock; by default it stands still. */
+  constructor(monotonicMs?: () => number) {
+    const clock = { monotonicMs: monotonicMs ?? (() => this.#nowMs), wallMs: () => this.#nowMs };
+    const config = parseServerConfig(CONFIG + SUPER, "zoo.cfg", () => null);
+    this.#live = config.live;
     this.processor = new RequestProcessor({
       config,
       sid: 2n,
@@ -72,6 +78,12 @@ export class ScriptedServer {
     this.processor.attach(this.#replica());
     const role = { role: "following", serving: true, epoch: 1, leader: 1n, isHandOver: false };
     this.processor.event({ kind: "role", ...role } as never);
+  }
+
+  /** Replaces the live settings by those of these lines. */
+  reload(lines: string): void {
+    Object.assign(this.#live, parseServerConfig(CONFIG + lines, "zoo.cfg", () => null).live);
+    this.processor.flush();
   }
 
   /** Connects a client; it has no session yet. */
@@ -214,24 +226,28 @@ export class ScriptedClient {
   }
 
   setData(xid: number, path: string, data: string): void {
-    this.#request(xid, OpCode.setData, (writer) => {
+    this.request(xid, OpCode.setData, (writer) => {
       writeSetDataRequest(writer, { path, data: Buffer.from(data), version: -1 });
     });
   }
 
   getData(xid: number, path: string, watch = false): void {
-    this.#request(xid, OpCode.getData, (writer) => {
+    this.request(xid, OpCode.getData, (writer) => {
       writeReadRequest(writer, { path, watch });
     });
   }
 
   sync(xid: number, path: string): void {
-    this.#request(xid, OpCode.sync, (writer) => {
+    this.request(xid, OpCode.sync, (writer) => {
       writer.writeString(path);
     });
   }
 
-  #request(xid: number, type: number, write: (writer: JuteWriter) => void): void {
+  disconnect(): void {
+    this.#connection.destroy();
+  }
+
+  request(xid: number, type: number, write: (writer: JuteWriter) => void): void {
     this.#send((writer) => {
       writer.writeInt(xid);
       writer.writeInt(type);

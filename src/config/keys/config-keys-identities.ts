@@ -1,0 +1,27 @@
+/** Keys about the limits of each identity. ZooKeeper has none of them. */
+import type { ConfigKey } from "./config-key.ts";
+
+function limit(name: string, what: string): ConfigKey {
+  return {
+    name: `ensemble.limits.${name}`,
+    kind: "integer",
+    default: "0",
+    min: 0,
+    live: "identityLimits",
+    doc: `${what} of one identity at one server; 0 is unlimited.`,
+  };
+}
+
+export const IDENTITY_LIMIT_KEYS: readonly ConfigKey[] = [
+  limit("requestsPerSecond", "Requests per second"),
+  limit("bytesPerSecond", "Bytes per second, in and out,"),
+  limit("watches", "Watches"),
+  limit("connections", "Connections"),
+  {
+    name: "ensemble.limits.*",
+    kind: "text",
+    default: null,
+    live: "identityLimits",
+    doc: "[Rules](limits.md#rules) with other limits for some identities.",
+  },
+];

@@ -1,0 +1,79 @@
+/** The figures and the limits of one identity at this server, for all its connections together. */
+import type { Clock } from "../../base/index.ts";
+import type { Holder } from "./find-holder.ts";
+import { Pacer } from "./pacer.ts";
+
+/** The figures of an account, or of all accounts of a rule. All but the first two only grow. */
+export class Usage {
+  connections = 0;
+  watches = 0;
+  requests = 0;
+  bytesIn = 0;
+  bytesOut = 0;
+  delayedRequests = 0;
+  refusedWatches = 0;
+  refusedSessions = 0;
+}
+
+export class Account {
+  readonly usage = new Usage();
+  holder: Holder;
+  /** Null without a limit on a rate. */
+  pacer: Pacer | null;
+  /** Connections that are charged to it, including those that are still logging in. */
+  meterCount = 0;
+  readonly #clock: Clock;
+  #ofRule: Usage;
+
+  /** @param ofRule - the sums of the holder's rule, to which this account adds. */
+  constructor(holder: Holder, ofRule: Usage, clock: Clock) {
+    this.holder = holder;
+    this.#ofRule = ofRule;
+    this.#clock = clock;
+    this.pacer = this.#createPacer();
+  }
+
+  /** The identity for people, without the hash of a password. */
+  get name(): string {
+    const { scheme, id } = this.holder.id;
+    if (scheme === "super") return scheme;
+    return `${scheme}:${scheme === "digest" ? id.replace(/:.*/su, "") : id}`;
+  }
+
+  /** Applies reloaded settings. No connection may be charged to the account meanwhile. */
+  reassign(holder: Holder, ofRule: Usage): void {
+    this.holder = holder;
+    this.#ofRule = ofRule;
+    this.pacer = this.#createPacer();
+  }
+
+  hasRoomFor(what: "connections" | "watches"): boolean {
+    const limit = this.holder.limits[what];
+    return limit === 0 || this.usage[what] < limit;
+  }
+
+  add(figure: keyof Usage, count: number): void {
+    this.usage[figure] += count;
+    this.#ofRule[figure] += count;
+  }
+
+  // These two run for each request, so they avoid the computed keys of `add`.
+
+  received(bytes: number): void {
+    this.usage.requests += 1;
+    this.usage.bytesIn += bytes;
+    this.#ofRule.requests += 1;
+    this.#ofRule.bytesIn += bytes;
+  }
+
+  sent(bytes: number): void {
+    this.usage.bytesOut += bytes;
+    this.#ofRule.bytesOut += bytes;
+  }
+
+  #createPacer(): Pacer | null {
+    const { limits } = this.holder;
+    const hasRate = limits.requestsPerSecond > 0 || limits.bytesPerSecond > 0;
+    return hasRate ? new Pacer(limits, this.#clock) : null;
+  }
+}

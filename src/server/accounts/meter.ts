@@ -1,0 +1,175 @@
+/**
+ * Charges one connection's work to the account of its identity, and applies that account's limits.
+ * A request above a rate is delayed before it is decoded, and all later ones stay behind it. When
+ * the client logs in, the connection and its watches move to another account.
+ */
+import { assertDefined } from "../../base/index.ts";
+import type { WatchAllowance } from "../../tree/index.ts";
+import { OpCode } from "../../wire/index.ts";
+import type { Id, SetWatches } from "../../wire/index.ts";
+import type { Account } from "./account.ts";
+import type { Accounts } from "./accounts.ts";
+import type { Pacer, Waiter } from "./pacer.ts";
+
+/**
+ * Longest delay of a connection's next request, as a part of its session timeout. A client may have
+ * been idle for a third of the timeout before, and gives up after two thirds without a reply.
+ */
+const DELAY_PART = 1 / 8;
+/** Login packets of a connection that never wait, because its address may be deep in debt. */
+const FREE_LOGINS = 8;
+const LENGTH_BYTES = 4;
+const XID_BYTES = 4;
+
+export interface MeteredConnection {
+  /** Replaced, not changed in place, when the client logs in. */
+  readonly authInfo: readonly Id[];
+  readonly timeoutMs: number;
+  /** Offers the delayed request again, if there is one. */
+  endDelay(): void;
+}
+
+export class Meter implements WatchAllowance, Waiter {
+  readonly #accounts: Accounts;
+  readonly #connection: MeteredConnection;
+  /** Null before the first request, and after the end. */
+  #account: Account | null = null;
+  /** The identities by which the account was chosen. */
+  #ids: readonly Id[] | null = null;
+  /** True once the connection counts among those of its account. */
+  #isSeated = false;
+  #watches = 0;
+  #restoredWatches = 0;
+  #hasTurn = false;
+  #loginCount = 0;
+  #freePingAtMs = -Infinity;
+
+  constructor(accounts: Accounts, connection: MeteredConnection) {
+    this.#accounts = accounts;
+    this.#connection = connection;
+  }
+
+  /** Charges a request's frame, or returns false: then it must be offered again at `endDelay`. */
+  admit(buffer: Buffer, offset: number, end: number): boolean {
+    if (this.#ids !== this.#connection.authInfo) {
+      this.detach();
+      this.attach();
+    }
+    const account = assertDefined(this.#account, "a request has an account");
+    const { pacer } = account;
+    const bytes = end - offset + LENGTH_BYTES;
+    if (pacer !== null && !this.#pace(pacer, buffer.readInt32BE(offset + XID_BYTES), bytes)) {
+      account.add("delayedRequests", 1);
+      return false;
+    }
+    account.received(bytes);
+    return true;
+  }
+
+  /** Charges a reply or an event. */
+  sent(frameBytes: number): void {
+    const account = this.#account;
+    if (account === null) return;
+    account.sent(frameBytes + LENGTH_BYTES);
+    account.pacer?.spend(0, frameBytes + LENGTH_BYTES);
+  }
+
+  /** Counts the connection, at its first admitted request after the logins; false if refused. */
+  seat(mayRefuse: boolean): boolean {
+    if (this.#isSeated) return true;
+    const account = assertDefined(this.#account, "a request has an account");
+    if (mayRefuse && !account.hasRoomFor("connections")) {
+      account.add("refusedSessions", 1);
+      this.#accounts.warn(account, "connections");
+      return false;
+    }
+    this.#isSeated = true;
+    account.add("connections", 1);
+    return true;
+  }
+
+  /** Lets the connection have as many watches as it brings along, also after they have fired. */
+  restoring(watches: SetWatches): void {
+    this.#restoredWatches +=
+      watches.dataWatches.length +
+      watches.existWatches.length +
+      watches.childWatches.length +
+      watches.persistentWatches.length +
+      watches.persistentRecursiveWatches.length;
+  }
+
+  close(): void {
+    this.detach();
+    this.#accounts.meters.delete(this);
+  }
+
+  // WatchAllowance and Waiter
+
+  grantWatch(): boolean {
+    const account = this.#account;
+    if (account === null || account.hasRoomFor("watches")) return true;
+    if (this.#watches < this.#restoredWatches) return true;
+    account.add("refusedWatches", 1);
+    this.#accounts.warn(account, "watches");
+    return false;
+  }
+
+  countWatches(change: number): void {
+    this.#watches += change;
+    this.#account?.add("watches", change);
+  }
+
+  takeTurn(): void {
+    this.#hasTurn = true;
+    this.retry();
+  }
+
+  // Changes of the account
+
+  attach(): void {
+    this.#ids = this.#connection.authInfo;
+    this.#account = this.#accounts.acquire(this.#ids);
+    this.#accounts.meters.add(this);
+    this.#addHoldings(this.#account, 1);
+  }
+
+  detach(): void {
+    const account = this.#account;
+    if (account === null) return;
+    // A second wait for the same request could be too long.
+    if (account.pacer?.leave(this) === true) this.#hasTurn = true;
+    this.#addHoldings(account, -1);
+    this.#accounts.release(account);
+    this.#account = null;
+  }
+
+  retry(): void {
+    this.#connection.endDelay();
+  }
+
+  #addHoldings(account: Account, sign: 1 | -1): void {
+    account.add("watches", sign * this.#watches);
+    if (this.#isSeated) account.add("connections", sign);
+  }
+
+  #pace(pacer: Pacer, type: number, bytes: number): boolean {
+    if (!this.#hasTurn && this.#takeFreePass(type)) return true;
+    if (!this.#hasTurn && !pacer.isFree()) {
+      pacer.enter(this, this.#connection.timeoutMs * DELAY_PART);
+      return false;
+    }
+    this.#hasTurn = false;
+    pacer.spend(1, bytes);
+    return true;
+  }
+
+  /** Logins, pings and the end of a session are free, in the amounts that a session needs. */
+  #takeFreePass(type: number): boolean {
+    if (type === OpCode.auth || type === OpCode.sasl) return ++this.#loginCount <= FREE_LOGINS;
+    if (type !== OpCode.ping) return type === OpCode.closeSession;
+    const nowMs = this.#accounts.clock.monotonicMs();
+    if (nowMs < this.#freePingAtMs) return false;
+    this.#freePingAtMs = nowMs + this.#connection.timeoutMs * DELAY_PART;
+    return true;
+  }
+}
