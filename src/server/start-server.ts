@@ -163,7 +163,8 @@ async function openAndStart(context: StartContext): Promise<RunningServer> {
   context.facts.settings.attachKeys(() => rereadDiskKeys(storage, config));
   context.readiness.add(quarantineCheck(storage));
   const { auditFile: file } = config;
-  const audit = file === null ? undefined : openAuditTrail({ file, clock: context.clock, logger });
+  const { clock, tls } = context;
+  const audit = file === null ? undefined : openAuditTrail({ file, clock, logger }, tls.audit);
   try {
     const members = await findMembers(storage, context);
     return await startOn(storage, { ...context, audit, ...members });
@@ -187,7 +188,7 @@ async function startOn(storage: Storage, context: MemberContext): Promise<Runnin
   const { load, loaded, volume } = await loadFromDisk(storage, metrics, context);
   const { promise: done, resolve, reject } = Promise.withResolvers<undefined>();
   const complaints = new RateLimitedLog(logger, clock);
-  const oddities = new PeerOddities(complaints, metrics);
+  const oddities = new PeerOddities(complaints, metrics, audit?.access);
   const processor = new RequestProcessor({
     config,
     sid,

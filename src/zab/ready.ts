@@ -153,6 +153,8 @@ export type PeerEvent =
   | { readonly kind: "ping"; readonly zxid: bigint }
   /** On a leader or observer master: sessions that were active on a learner. */
   | { readonly kind: "touched"; readonly sid: bigint; readonly data: Buffer }
+  /** On a leader or observer master: a learner has passed the checks, and is told the epoch. */
+  | { readonly kind: "learner-admitted"; readonly link: LinkId; readonly sid: bigint }
   /** An odd learner has connected. All but joiners are refused. */
   | {
       readonly kind: "odd-learner";

@@ -283,7 +283,7 @@ test("a server's new connection replaces its old one if the old one is silent", 
   const peer = activeLeader().wait(210).accepted(4);
   peer.receive(4, "followerInfo", z(1, 0), learnerInfo(1));
   expect(peer.closes).toEqual([2]);
-  expect(peer.events).toEqual(["learner-lost: replaced"]);
+  expect(peer.events).toEqual(["learner-lost: replaced", "learner-admitted"]);
 });
 
 test("a leader refuses a second server with the same id while the first one answers", () => {
@@ -302,7 +302,7 @@ test("CVE-2018-8012: a leader admits an unknown server only with takesJoiners, a
   expect(closed.events).toContain("odd-learner: stranger 7");
   const open = activeLeader({ takesJoiners: true }).accepted(4);
   open.receive(4, "observerInfo", 0n, learnerInfo(7));
-  expect(open.events).toEqual(["odd-learner: joiner 7"]);
+  expect(open.events).toEqual(["odd-learner: joiner 7", "learner-admitted"]);
   expect(open.sent).toEqual(["LEADERINFO 0x100000000 on 4"]);
 });
 

@@ -12,7 +12,12 @@ import type { AuthSettings } from "../../config/index.ts";
 import type { ServerFacts } from "./server-facts.ts";
 
 /** A refusal: status code and reason; null when the caller is allowed. */
-export type Refusal = { readonly statusCode: number; readonly error: string } | null;
+export type Refusal = {
+  readonly statusCode: number;
+  readonly error: string;
+  /** The identities that the audit log may name. */
+  readonly authInfo?: readonly Id[];
+} | null;
 
 const everyPermission = [Perms.read, Perms.write, Perms.create, Perms.delete, Perms.admin];
 
@@ -37,7 +42,9 @@ export function refuseCaller(
   const acl = facts.tree.aclOf(root);
   const isGranted = everyPermission.every((permission) => isAllowed(acl, permission, ids));
   if (isGranted || facts.config.skipAcl) return null;
-  return { statusCode: 403, error: "Not authorized" };
+  // Credentials without a colon may be a password alone.
+  const authInfo = authorization.includes(":") ? ids : [];
+  return { statusCode: 403, error: "Not authorized", authInfo };
 }
 
 function identify(

@@ -86,7 +86,9 @@ export class AdminCommands {
     if (command.needsRoot === true) {
       const refusal = refuseCaller(facts, authorization, remoteAddress);
       if (refusal !== null) {
-        const { statusCode, error } = refusal;
+        const { statusCode, error, authInfo = [] } = refusal;
+        const reason = `${command.names[0]}: ${error}`;
+        facts.tls.audit.loginRefused("admin", { remoteAddress, authInfo }, { reason });
         return answer(name, { statusCode, data: { error } });
       }
     }

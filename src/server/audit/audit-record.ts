@@ -14,15 +14,28 @@ export interface AuditRecord {
   readonly znode?: string | undefined;
   readonly znodeType?: string | undefined;
   readonly acl?: string | undefined;
+  // The fields from here to `leftOut` are only in records that ZooKeeper does not have.
+  /** The kind of port, such as `client`. */
+  readonly port?: string | undefined;
+  readonly scheme?: string | undefined;
+  /** The id that another server states. */
+  readonly server?: bigint | undefined;
+  /** SHA-256 fingerprints. */
+  readonly certificate?: string | undefined;
+  readonly trusted?: string | undefined;
+  readonly reason?: string | undefined;
+  readonly leftOut?: number | undefined;
   readonly result: "success" | "failure" | "invoked";
 }
 
 export function formatAuditRecord(record: AuditRecord): string {
   const { session, user, ip, operation, znode, znodeType, acl, result } = record;
-  const fields = { session, user, ip, operation, znode, znode_type: znodeType, acl, result };
-  return Object.entries(fields)
-    .filter((field): field is [string, string] => field[1] !== undefined)
-    .map(([key, value]) => `${key}=${escapeControl(value)}`)
+  const fields = { session, user, ip, operation, znode, znode_type: znodeType, acl };
+  const { port, scheme, server, certificate, trusted, reason, leftOut } = record;
+  const own = { port, scheme, server, certificate, trusted, reason, left_out: leftOut };
+  return Object.entries({ ...fields, ...own, result })
+    .filter(([, value]) => value !== undefined)
+    .map(([key, value]) => `${key}=${escapeControl(String(value))}`)
     .join("\t");
 }
 

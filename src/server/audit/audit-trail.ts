@@ -18,6 +18,7 @@ import {
 } from "../../wire/index.ts";
 import type { DecodedTxn, Id, SingleTxn } from "../../wire/index.ts";
 import type { TxnResult } from "../../tree/index.ts";
+import { AccessAudit } from "./access-audit.ts";
 import { formatAcl, formatUsers } from "./audit-record.ts";
 import type { AuditRecord } from "./audit-record.ts";
 
@@ -80,13 +81,17 @@ const znodeTypes: readonly string[] = Object.entries(CreateMode)
   .map(([name]) => name.replace(/[A-Z]/gu, (letter) => `_${letter.toLowerCase()}`));
 
 export class AuditTrail {
+  /** Writes to the same log, until this trail is closed. */
+  readonly access: AccessAudit;
   readonly #sink: AuditSink;
   readonly #serverUser: string;
   /** Requests whose transactions were not applied yet, by session, oldest first. */
   readonly #pending = new Map<bigint, Entry[]>();
 
   /** @param serverUser name of the user who runs the server. */
-  constructor(sink: AuditSink, serverUser: string) {
+  constructor(sink: AuditSink, serverUser: string, access = new AccessAudit(true)) {
+    this.access = access;
+    access.open((record) => sink.write(record));
     this.#sink = sink;
     this.#serverUser = serverUser;
   }
@@ -139,6 +144,7 @@ export class AuditTrail {
 
   /** Resolves when everything is written. Must be called last. */
   close(): Promise<void> {
+    this.access.close();
     return this.#sink.close();
   }
 

@@ -1,11 +1,12 @@
 /** Creates an audit trail that writes to a file. */
 import { userInfo } from "node:os";
+import type { AccessAudit } from "./access-audit.ts";
 import { AuditFile } from "./audit-file.ts";
 import type { AuditFileOptions } from "./audit-file.ts";
 import { AuditTrail } from "./audit-trail.ts";
 
-export function openAuditTrail(options: AuditFileOptions): AuditTrail {
-  return new AuditTrail(new AuditFile(options), systemUser());
+export function openAuditTrail(options: AuditFileOptions, access: AccessAudit): AuditTrail {
+  return new AuditTrail(new AuditFile(options), systemUser(), access);
 }
 
 /** Returns the user who runs this process, or the uid if it has no name, as in some containers. */

@@ -11,12 +11,15 @@ import type { AuthPacket, Id, JuteReader } from "../../wire/index.ts";
 import type { AuthSettings } from "../../config/index.ts";
 import { DigestMd5Acceptor } from "../../sasl/index.ts";
 import type { SaslAcceptor } from "../../sasl/index.ts";
+import type { LoginRefusal } from "../audit/index.ts";
 import { addressId, digestIds } from "./identities.ts";
 import type { KerberosLogins } from "./kerberos-logins.ts";
 
 /** The answer to an `auth` or `sasl` request. */
 export interface AuthReply {
   readonly err: number;
+  /** For the audit log, if the login has failed. The client does not learn it. */
+  readonly refusal?: LoginRefusal;
   /** The server's SASL message, null for none; absent from the answer to `auth`. */
   readonly token?: Buffer | null;
   /** Whether the connection must be closed after the answer. */
@@ -89,9 +92,10 @@ export class ClientAuthenticator {
     const isTolerated = allowSaslFailedClients && !isRequired;
     const remote = remoteAddress;
     this.#logger.warn("SASL authentication failed", { remote, reason, closing: !isTolerated });
-    if (isTolerated) return { err: ErrorCode.ok, token: null, isLast: false };
+    const refusal = { scheme: "sasl", reason };
+    if (isTolerated) return { err: ErrorCode.ok, token: null, isLast: false, refusal };
     const err = isRequired ? ErrorCode.sessionClosedRequireSaslAuth : ErrorCode.authFailed;
-    return { err, token: null, isLast: true };
+    return { err, token: null, isLast: true, refusal };
   }
 }
 
@@ -136,7 +140,13 @@ export class Identity {
   #answerAuth(packet: AuthPacket): AuthReply | null {
     const result = this.#authenticator.authenticate(packet, this.#remoteAddress);
     if (result === "dropped") return null;
-    if (result === "refused") return { err: ErrorCode.authFailed, isLast: true };
+    if (result === "refused") {
+      const isKnown = this.#authenticator.settings.schemes.has(packet.scheme);
+      const refusal = isKnown
+        ? { scheme: packet.scheme, reason: "addauth does not work with this scheme" }
+        : { reason: "addauth names a scheme that this server does not have" };
+      return { err: ErrorCode.authFailed, isLast: true, refusal };
+    }
     this.#add(result);
     return { err: ErrorCode.ok, isLast: false };
   }

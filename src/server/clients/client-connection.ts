@@ -38,6 +38,8 @@ import { writeWelcome } from "./welcome.ts";
 import { replyError, writeTxnReply } from "./txn-reply.ts";
 
 const noBody = Buffer.alloc(0);
+const NO_LOGIN = { reason: "a request came without a required login" };
+const OTHER_ENSEMBLE = { scheme: "ensemble", reason: "the client looks for another ensemble" };
 
 /** The server, as its client connections see it. */
 export type ClientGate = ConnectionGate<ClientConnection>;
@@ -274,6 +276,7 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
     } else if (!this.identity.isAdmitted) {
       this.#reply(xid, 0n, ErrorCode.sessionClosedRequireSaslAuth);
       this.end();
+      this.#gate.audit?.loginRefused("client", this, NO_LOGIN);
     } else if (!this.meter.seat(this.#isNewSession && !this.isMovedAway)) {
       // The session owns nothing yet. If it stayed, the client would resume it and be let in.
       this.#gate.endLocal(this);
@@ -350,6 +353,8 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
   #authenticate(xid: number, type: number, reader: JuteReader): void {
     const answer = this.identity.answer(type, reader);
     if (answer?.isLast !== false) this.#gate.metrics.authFailures += 1;
+    const refusal = answer === null ? OTHER_ENSEMBLE : answer.refusal;
+    if (refusal !== undefined) this.#gate.audit?.loginRefused("client", this, refusal);
     if (answer === null) {
       this.destroy();
       return;

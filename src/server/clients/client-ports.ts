@@ -137,9 +137,10 @@ export class ClientPorts {
         const isSecure = this.#secure !== null && socket.localPort === this.#secure.port;
         this.#add(socket, { subject, isSecure });
       },
-      refused: () => {
+      refused: (remoteAddress, refusal) => {
         this.#gate.metrics.authFailures += 1;
         this.#gate.metrics.failedHandshakes += 1;
+        if (refusal !== null) this.#gate.audit?.loginRefused("client", { remoteAddress }, refusal);
       },
     };
   }

@@ -6,6 +6,7 @@
 import type { ReadService } from "../../tree/index.ts";
 import type { Acl, ConnectRequest, Id, WireError } from "../../wire/index.ts";
 import type { Accounts } from "../accounts/index.ts";
+import type { AccessAudit } from "../audit/index.ts";
 import type { ClientAuthenticator } from "../auth/index.ts";
 import type { WordOutcome } from "./framed-socket.ts";
 import type { RequestLimits } from "../limits/index.ts";
@@ -31,6 +32,8 @@ export interface ConnectionGate<Connection> {
   readonly clickHouse: boolean;
   readonly metrics: ServerMetrics;
   readonly authenticator: ClientAuthenticator;
+  /** Undefined without an audit log. */
+  readonly audit?: AccessAudit | undefined;
   nowMs(): number;
   /** Handles the first frame of the connection. */
   connect(connection: Connection, request: ConnectRequest): void;

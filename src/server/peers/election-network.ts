@@ -226,12 +226,14 @@ export class ElectionNetwork {
     if (!this.#transport.confirm(socket, from)) return;
     const oddity = this.#oddityOf(from);
     if (oddity !== undefined) {
-      this.#options.oddities.note(oddity, { sid: from, remote: peerAddress(socket) });
+      const member = { ip: peerAddress(socket), server: from, port: "election" };
+      this.#options.oddities.note(oddity, { sid: from, remote: member.ip }, member);
     }
     if (oddity !== undefined && !(oddity === "joiner" && this.#noteJoiner(greeting))) {
       socket.destroy();
       return;
     }
+    this.#transport.admitted?.(socket, from);
     if (from < sid) {
       // The peer has no connection (any more), and the server with the higher id dials.
       socket.destroy();

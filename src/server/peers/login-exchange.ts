@@ -34,11 +34,18 @@ export async function presentLogin(
   throw new SaslError(ENDLESS);
 }
 
-/** Checks a login. The other end does not learn the reason of a refusal. @throws SaslError */
-export async function verifyLogin(channel: LoginChannel, acceptor: SaslAcceptor): Promise<void> {
+/**
+ * Checks a login, and returns its user. The other end does not learn the reason of a refusal.
+ *
+ * @throws SaslError
+ */
+export async function verifyLogin(channel: LoginChannel, acceptor: SaslAcceptor): Promise<string> {
   for (let round = 0; round < ROUNDS_MAX; round++) {
     const step = acceptor.step((await channel.receive()).token);
-    if (step.kind === "accepted") return channel.send(LoginStatus.accepted, step.token);
+    if (step.kind === "accepted") {
+      await channel.send(LoginStatus.accepted, step.token);
+      return step.user;
+    }
     if (step.kind === "failed") {
       await channel.send(LoginStatus.refused, Buffer.alloc(0));
       throw new SaslError(step.reason);

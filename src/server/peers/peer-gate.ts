@@ -6,6 +6,7 @@
 import type { X509Certificate } from "node:crypto";
 import type { Socket } from "node:net";
 import { WILDCARD_HOSTS } from "../../config/index.ts";
+import type { AuditedMember } from "../audit/index.ts";
 import { detectTls } from "../net/detect-tls.ts";
 import { formatSocketAddress, peerAddress } from "../net/socket-address.ts";
 import {
@@ -88,7 +89,8 @@ export class PeerGate implements PeerTransport {
         const expected = "a host of server.N or ensemble.ssl.quorum.guests";
         if (this.#demandName(socket, hosts, expected)) take(socket);
       },
-      refused: () => {
+      refused: (ip, refusal) => {
+        if (refusal !== null) this.#tls.audit.memberRefused({ ip, port: kind }, refusal);
         this.#refusedCount += 1;
       },
     });
@@ -96,7 +98,11 @@ export class PeerGate implements PeerTransport {
       const { quorum } = this.#tls;
       if (quorum !== null && isTls) acceptor.accept(socket, quorum);
       else if (quorum === null || quorum.settings.takesPlain) take(this.#addPlain(socket, kind));
-      else this.#refuse(socket, "it connects without TLS, and portUnification is off");
+      else
+        this.#refuse(
+          this.#addPlain(socket, kind),
+          "it connects without TLS, and portUnification is off",
+        );
     };
     return (socket) => {
       const timeoutMs = this.#tls.quorum?.settings.handshakeTimeoutMs;
@@ -111,6 +117,11 @@ export class PeerGate implements PeerTransport {
     connection.sid = sid;
     const hosts = this.#tls.hostsOf(sid);
     return hosts.length === 0 || this.#demandName(socket, hosts, `the host of server.${sid}`);
+  }
+
+  admitted(socket: Socket, sid: bigint, user?: string): void {
+    const member = this.#describe(socket);
+    this.#tls.audit.memberAdmitted({ ...member, server: sid, user: user ?? member.user });
   }
 
   /**
@@ -143,8 +154,16 @@ export class PeerGate implements PeerTransport {
 
   #refuse(socket: Socket, reason: string): void {
     this.#refusedCount += 1;
+    this.#tls.audit.memberRefused(this.#describe(socket), { scheme: "tls", reason });
     this.#tls.log.warn("Refusing a server", { remote: peerAddress(socket), reason });
     socket.destroy();
+  }
+
+  #describe(socket: Socket): AuditedMember {
+    const { kind: port, sid: server, certificate = null } = this.#open.get(socket) ?? {};
+    const member = { ip: peerAddress(socket), port, server };
+    if (certificate === null) return member;
+    return { ...member, user: describeNames(certificate), certificate: certificate.fingerprint256 };
   }
 
   #addPlain(socket: Socket, kind: PeerPortKind): Socket {

@@ -3,6 +3,7 @@
  * at a limited rate, because anyone who can reach the ports can cause such warnings at will.
  */
 import type { LearnerOddity } from "../../zab/index.ts";
+import type { AccessAudit, AuditedMember } from "../audit/index.ts";
 import type { RateLimitedLog } from "../limits/index.ts";
 import type { ServerMetrics } from "../metrics/index.ts";
 
@@ -26,15 +27,26 @@ const messages: Readonly<Record<PeerOddity, string>> = {
 export class PeerOddities {
   readonly #log: RateLimitedLog;
   readonly #counts: ServerMetrics["peerOddities"];
+  readonly #audit: AccessAudit | undefined;
 
-  constructor(log: RateLimitedLog, metrics: ServerMetrics) {
+  constructor(log: RateLimitedLog, metrics: ServerMetrics, audit?: AccessAudit) {
+    this.#audit = audit;
     this.#log = log;
     this.#counts = metrics.peerOddities;
   }
 
-  /** @param fields identify the server, as far as it is known. */
-  note(oddity: PeerOddity, fields: Readonly<Record<string, unknown>>): void {
+  /**
+   * @param fields identify the server, as far as it is known.
+   * @param member the same for the audit log, if the oddity decides on a connection.
+   */
+  note(
+    oddity: PeerOddity,
+    fields: Readonly<Record<string, unknown>>,
+    member?: AuditedMember,
+  ): void {
     this.#counts.set(oddity, (this.#counts.get(oddity) ?? 0) + 1);
     this.#log.warn(messages[oddity], fields);
+    if (member === undefined || oddity === "joiner") return;
+    this.#audit?.memberRefused(member, { reason: messages[oddity].replace(/:.*/u, "") });
   }
 }

@@ -51,6 +51,8 @@ export interface QuorumLinkOptions {
 /** The status of a link, for people. */
 export interface LinkReport {
   readonly remoteAddress: string;
+  /** The same without the port. */
+  readonly ip: string;
   /** Monotonic ms of this process. */
   readonly openedAtMs: number;
   readonly queuedBytes: number;
@@ -181,12 +183,19 @@ export class QuorumLinks {
     const { socket, output, openedAtMs, receivedCount, requestCount, sentCount } = link;
     return {
       remoteAddress: formatSocketAddress(socket),
+      ip: peerAddress(socket),
       openedAtMs,
       queuedBytes: output.queuedBytes,
       receivedCount,
       requestCount,
       sentCount,
     };
+  }
+
+  /** Records that the core has admitted the learner of a link. */
+  admitted(id: LinkId, sid: bigint): void {
+    const link = this.#links.get(id);
+    if (link !== undefined) this.transport.admitted?.(link.socket, sid);
   }
 
   /** Resets the packet counts of all links. */

@@ -8,6 +8,7 @@ import type { Clock } from "../../base/index.ts";
 import { WILDCARD_HOSTS } from "../../config/index.ts";
 import type { QuorumSaslSettings, ServerConfig } from "../../config/index.ts";
 import { SaslError } from "../../sasl/index.ts";
+import type { AuditedMember } from "../audit/index.ts";
 import { openPeerMechanism } from "../auth/index.ts";
 import type { PeerMechanism } from "../auth/index.ts";
 import { peerAddress } from "../net/socket-address.ts";
@@ -20,7 +21,7 @@ export interface SaslTransportParts {
   readonly config: ServerConfig;
   readonly clock: Clock;
   /** Knows the hosts of the members in force and of the proposed ones, also without TLS. */
-  readonly tls: Pick<ServerTls, "hostsOf" | "log">;
+  readonly tls: Pick<ServerTls, "hostsOf" | "log" | "audit">;
   /** Makes and admits the connections that the logins run on. */
   readonly gate: PeerTransport;
 }
@@ -46,6 +47,7 @@ export class SaslTransport implements PeerTransport {
   /** The hosts in the principals of accepted sockets, and the ids that they have stated. */
   readonly #names = new WeakMap<Socket, string>();
   readonly #ids = new Map<Socket, bigint>();
+  readonly #users = new WeakMap<Socket, string>();
   #isStopped = false;
 
   private constructor(
@@ -91,8 +93,12 @@ export class SaslTransport implements PeerTransport {
     const hosts = this.#parts.tls.hostsOf(sid);
     if (hosts.length === 0 || isAmong(host, hosts)) return true;
     const reason = `its principal is for '${host}': expected the host of server.${sid}`;
-    this.#fail(socket, "Refusing a server", peerAddress(socket), reason);
+    this.#refuse(socket, { ip: peerAddress(socket), server: sid }, reason);
     return false;
+  }
+
+  admitted(socket: Socket, sid: bigint): void {
+    this.#parts.gate.admitted?.(socket, sid, this.#users.get(socket));
   }
 
   /** Ends the connections whose id now belongs to another host. */
@@ -131,12 +137,12 @@ export class SaslTransport implements PeerTransport {
     try {
       if (await channel.hasPacket(kind === "election" && !isRequired ? SILENCE_MS : undefined)) {
         const acceptor = this.#mechanism.accept((host) => this.#admit(socket, host));
-        await verifyLogin(channel, acceptor);
+        this.#users.set(socket, await verifyLogin(channel, acceptor));
       } else if (isRequired) {
         throw new SaslError("it does not log in, and quorum.auth.serverRequireSasl is on");
       }
     } catch (error) {
-      this.#fail(socket, "Refusing a server", remote, error);
+      this.#refuse(socket, { ip: remote, port: kind }, error);
       return;
     } finally {
       this.#checks.delete(channel);
@@ -167,11 +173,22 @@ export class SaslTransport implements PeerTransport {
     this.#names.set(socket, host);
   }
 
+  #refuse(socket: Socket, member: AuditedMember & { readonly ip: string }, cause: unknown): void {
+    const refusal = { scheme: "sasl", reason: reasonOf(cause) };
+    const user = this.#users.get(socket);
+    if (!this.#isStopped) this.#parts.tls.audit.memberRefused({ ...member, user }, refusal);
+    this.#fail(socket, "Refusing a server", member.ip, cause);
+  }
+
   #fail(socket: Socket, message: string, remote: string, cause: unknown): void {
-    const reason = cause instanceof Error ? cause.message : String(cause);
+    const reason = reasonOf(cause);
     if (!this.#isStopped) this.#parts.tls.log.warn(message, { remote, reason });
     socket.destroy();
   }
+}
+
+function reasonOf(cause: unknown): string {
+  return cause instanceof Error ? cause.message : String(cause);
 }
 
 function isAmong(host: string, hosts: readonly string[]): boolean {

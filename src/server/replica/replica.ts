@@ -245,8 +245,7 @@ export class Replica {
     if (event.kind === "learner-lost") {
       if (event.cause === "overfull") this.#options.metrics.overfullLearners += 1;
       else if (event.cause === "silent") this.#options.metrics.silentLearners += 1;
-    }
-    if (event.kind === "role") {
+    } else if (event.kind === "role") {
       if (event.serving) this.#state.settled();
       if (event.role === "looking") this.#state.forgetProposals();
       this.ports.follow();
@@ -256,8 +255,11 @@ export class Replica {
       this.#options.configChanged(event.active, event.lastSeen);
       this.ports.follow();
     } else if (event.kind === "odd-learner") {
-      const remote = this.links.report(event.link)?.remoteAddress;
-      this.#options.oddities.note(event.oddity, { sid: event.sid, remote });
+      const { remoteAddress: remote, ip } = this.links.report(event.link) ?? {};
+      const member = { ip, server: event.sid, port: "quorum" };
+      this.#options.oddities.note(event.oddity, { sid: event.sid, remote }, member);
+    } else if (event.kind === "learner-admitted") {
+      this.links.admitted(event.link, event.sid);
     } else if (event.kind === "odd-vote") {
       this.#options.oddities.note(event.kind, { from: event.from });
     }

@@ -13,7 +13,7 @@ import { OpCode, Perms, formatHex } from "../../wire/index.ts";
 import type { Acl, ConnectRequest, DecodedTxn, Id, WireError } from "../../wire/index.ts";
 import type { PeerEvent } from "../../zab/index.ts";
 import { Accounts } from "../accounts/index.ts";
-import type { AuditTrail } from "../audit/index.ts";
+import type { AccessAudit, AuditTrail } from "../audit/index.ts";
 import { createsEphemeral } from "./ephemeral-request.ts";
 import { ClientAuthenticator } from "../auth/index.ts";
 import type { KerberosLogins } from "../auth/index.ts";
@@ -62,6 +62,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
   readonly statistics = new ConnectionStatistics();
   readonly limits: RequestLimits;
   readonly accounts: Accounts;
+  readonly audit: AccessAudit | undefined;
   readonly #admission: ClientAdmission;
   readonly metrics: ServerMetrics;
   readonly authenticator: ClientAuthenticator;
@@ -80,6 +81,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     this.#options = options;
     const { sid, config, clock, logger, metrics } = options;
     this.metrics = metrics;
+    this.audit = options.audit?.access;
     this.limits = new RequestLimits(config.requestLimits, config.live, () =>
       this.#shareOfRequests(),
     );
@@ -96,6 +98,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
         clock,
         logger,
         complaints: options.complaints,
+        audit: this.audit,
         metrics,
       },
       {

@@ -18,6 +18,7 @@ import {
 } from "../../wire/index.ts";
 import type { SessionOwner } from "../../tree/index.ts";
 import type { ConnectRequest, QuorumPacket } from "../../wire/index.ts";
+import type { AccessAudit } from "../audit/index.ts";
 import type { ClientConnection } from "../clients/client-connection.ts";
 import { LeaderSessions } from "./leader-sessions.ts";
 import { LocalSessions } from "./local-sessions.ts";
@@ -55,6 +56,7 @@ export interface SessionServiceOptions {
   readonly logger: Logger;
   /** Log for warnings that clients can cause at will. */
   readonly complaints: RateLimitedLog;
+  readonly audit: AccessAudit | undefined;
   readonly metrics: ServerMetrics;
 }
 
@@ -307,6 +309,8 @@ export class SessionService {
         session: formatHex(sessionId),
         remote: connection.remoteAddress,
       });
+      const reason = `wrong password for session ${formatHex(sessionId)}`;
+      this.#options.audit?.loginRefused("client", connection, { scheme: "session", reason });
       connection.welcome(0n, 0);
       return;
     }

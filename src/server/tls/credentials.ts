@@ -6,6 +6,7 @@
 import type { Clock } from "../../base/index.ts";
 import type { TlsSettings } from "../../config/index.ts";
 import type { Logger } from "../../observe/index.ts";
+import type { AccessAudit } from "../audit/index.ts";
 import { findFlaws } from "./flaws.ts";
 import type { Flaw } from "./flaws.ts";
 import { loadTlsFiles, stampTlsFiles } from "./tls-files.ts";
@@ -18,6 +19,7 @@ export interface CredentialsOptions {
   readonly use: TlsUse;
   readonly clock: Clock;
   readonly logger: Logger;
+  readonly audit?: AccessAudit;
   /** Finds flaws that matter only for this use. */
   readonly moreFlaws?: (files: TlsFiles) => readonly Flaw[];
 }
@@ -84,6 +86,7 @@ export class Credentials<Settings extends TlsSettings = TlsSettings> {
     this.#refusal = null;
     const fields = { use: this.use, fingerprint: files.own.fingerprint256 };
     this.#options.logger.info("Changed certificates are in force", fields);
+    this.#options.audit?.certificatesChanged(this.use, files);
   }
 
   #refuse(reason: string): void {
@@ -91,6 +94,7 @@ export class Credentials<Settings extends TlsSettings = TlsSettings> {
     this.#refusal = reason;
     const fields = { use: this.use, reason };
     this.#options.logger.warn("Changed certificates cannot be used: the ones before stay", fields);
+    this.#options.audit?.certificatesRefused(this.use, reason);
   }
 
   #flawsOf(files: TlsFiles): Flaw[] {

@@ -17,7 +17,12 @@ export function serveHttps(server: Server, tls: ServerTls, use: "admin" | "metri
     if (server.listening) for (const listener of listeners) listener.call(server, socket);
     else socket.destroy();
   };
-  const acceptor = new TlsAcceptor(tls.log, { secured: serve });
+  const acceptor = new TlsAcceptor(tls.log, {
+    secured: serve,
+    refused: (remoteAddress, refusal) => {
+      if (refusal !== null) tls.audit.loginRefused(use, { remoteAddress }, refusal);
+    },
+  });
   server.removeAllListeners("connection").on("connection", (socket: Socket) => {
     const credentials = assertDefined(tls[use], "HTTPS stays on while a server runs");
     const { takesPlain, handshakeTimeoutMs } = credentials.settings;

@@ -11,6 +11,7 @@ import type {
 } from "../../config/index.ts";
 import type { Logger } from "../../observe/index.ts";
 import type { ServerSpec } from "../../wire/index.ts";
+import { AccessAudit } from "../audit/index.ts";
 import { RateLimitedLog } from "../limits/index.ts";
 import { Credentials, findNewFlaw } from "./credentials.ts";
 import type { TlsUse } from "./credentials.ts";
@@ -23,6 +24,8 @@ const LOOK_MS = 2000;
 export class ServerTls {
   /** For warnings about handshakes, which anybody can cause. */
   readonly log: RateLimitedLog;
+  /** Records certificates, and who is let in at the ports, with TLS or without. */
+  readonly audit: AccessAudit;
   readonly client: Credentials | null;
   readonly metrics: Credentials<HttpsSettings> | null;
   readonly #sid: bigint | null;
@@ -37,6 +40,7 @@ export class ServerTls {
   /** @throws ConfigError when a file cannot be used. */
   constructor(config: ServerConfig, clock: Clock, logger: Logger) {
     this.log = new RateLimitedLog(logger, clock);
+    this.audit = new AccessAudit(config.auditFile !== null);
     this.#sid = config.myId;
     this.#clock = clock;
     this.#logger = logger;
@@ -92,6 +96,19 @@ export class ServerTls {
    * @throws ConfigError when the files cannot be used or have a new flaw; then nothing changes.
    */
   apply(next: ServerConfig): void {
+    const before = this.all;
+    try {
+      this.#replace(next);
+    } catch (error) {
+      if (error instanceof Error) this.audit.certificatesRefused("quorum", error.message);
+      throw error;
+    }
+    for (const one of this.all) {
+      if (!before.includes(one)) this.audit.certificatesChanged(one.use, one.files);
+    }
+  }
+
+  #replace(next: ServerConfig): void {
     const quorum = this.#openQuorum(next.live.quorumTls);
     const admin = this.#reopenAdmin(next.admin.https);
     refuseNewFlaw(quorum, this.#quorum);
@@ -114,7 +131,8 @@ export class ServerTls {
     use: TlsUse,
     settings: Settings | null,
   ): Credentials<Settings> | null {
-    return settings && new Credentials(settings, { use, clock: this.#clock, logger: this.#logger });
+    const options = { use, clock: this.#clock, logger: this.#logger, audit: this.audit };
+    return settings && new Credentials(settings, options);
   }
 
   #openQuorum(settings: QuorumTlsSettings | null): Credentials<QuorumTlsSettings> | null {
@@ -124,6 +142,7 @@ export class ServerTls {
       use: "quorum",
       clock: this.#clock,
       logger: this.#logger,
+      audit: this.audit,
       moreFlaws: (files) => findMemberFlaws(files, hosts()),
     });
   }

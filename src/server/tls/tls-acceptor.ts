@@ -9,6 +9,7 @@ import { reverse } from "node:dns/promises";
 import type { Socket } from "node:net";
 import { createServer } from "node:tls";
 import type { Server, TLSSocket } from "node:tls";
+import type { LoginRefusal } from "../audit/index.ts";
 import type { RateLimitedLog } from "../limits/index.ts";
 import type { TlsSettings } from "../../config/index.ts";
 import { peerAddress } from "../net/socket-address.ts";
@@ -22,15 +23,24 @@ export interface TlsHandlers {
    * @param certificate - the verified certificate of the other end; null without one.
    */
   secured(socket: TLSSocket, certificate: X509Certificate | null): void;
-  /** Called when a handshake failed; its socket is being closed. */
-  refused?(): void;
+  /**
+   * Called when a handshake failed; its socket is being closed.
+   *
+   * @param refusal - null if the other end just hung up, as a health check does.
+   */
+  refused(remoteAddress: string, refusal: LoginRefusal | null): void;
 }
+
+/** Node's message for a connection that ends during the handshake. */
+const HANG_UP = "socket hang up";
 
 export class TlsAcceptor {
   readonly #log: RateLimitedLog;
   readonly #handlers: TlsHandlers;
   /** They never listen; they run the handshakes. */
   readonly #servers = new WeakMap<Credentials, Server>();
+  /** By accepted socket. When Node reports a bad certificate, the address is gone already. */
+  readonly #addresses = new WeakMap<Socket, string>();
 
   constructor(log: RateLimitedLog, handlers: TlsHandlers) {
     this.#log = log;
@@ -42,6 +52,7 @@ export class TlsAcceptor {
     const server = this.#servers.get(credentials) ?? this.#addServer(credentials);
     // The context that Node's server creates lacks `allowPartialTrustChain`.
     Object.assign(server, { _sharedCreds: credentials.refresh().context });
+    this.#addresses.set(socket, peerAddress(socket));
     server.emit("connection", socket);
   }
 
@@ -84,8 +95,11 @@ export class TlsAcceptor {
   }
 
   #refuse(socket: TLSSocket, { use }: Credentials, reason: string): void {
-    this.#handlers.refused?.();
-    this.#log.warn("TLS handshake failed", { use, remote: peerAddress(socket), reason }, use);
+    const { _parent: accepted = socket } = socket as { _parent?: Socket };
+    const remote = this.#addresses.get(accepted) ?? peerAddress(socket);
+    const refusal = reason === HANG_UP ? null : { scheme: "tls", reason: reason.trim() };
+    this.#handlers.refused(remote, refusal);
+    this.#log.warn("TLS handshake failed", { use, remote, reason }, use);
     socket.destroy();
   }
 }

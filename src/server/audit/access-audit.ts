@@ -1,0 +1,105 @@
+/**
+ * The audit records that ZooKeeper does not have: refused logins, changed certificates, and servers
+ * that are admitted or refused. The admin port and the certificates are in use before the folder of
+ * the log may be written, so the first records wait here.
+ */
+import type { X509Certificate } from "node:crypto";
+import { formatHex } from "../../wire/index.ts";
+import type { Id } from "../../wire/index.ts";
+import { formatUsers } from "./audit-record.ts";
+import type { AuditRecord } from "./audit-record.ts";
+import { RecordBudget } from "./record-budget.ts";
+
+/** Most characters of a text that a stranger can influence. */
+const TEXT_LENGTH_MAX = 256;
+/** Most records that wait for the log; it opens within the first moments of a start. */
+const EARLY_MAX = 1000;
+
+export interface LoginRefusal {
+  /** One of the server's own words, never a client's: it may have sent a password in its place. */
+  readonly scheme?: string | undefined;
+  /** Must have no secret. */
+  readonly reason: string;
+}
+
+/** The other end of a connection, as far as it is known. */
+export interface Caller {
+  readonly remoteAddress: string;
+  /** 0 without a session. */
+  readonly sessionId?: bigint;
+  readonly authInfo?: readonly Id[];
+}
+
+export type AuditedMember = Pick<AuditRecord, "ip" | "server" | "port" | "user" | "certificate">;
+
+interface Certificates {
+  readonly own: X509Certificate;
+  readonly trusted: readonly X509Certificate[];
+}
+
+export class AccessAudit {
+  readonly #budget = new RecordBudget((record) => this.#write?.(record));
+  readonly #early: AuditRecord[] = [];
+  /** Null while nothing is recorded. */
+  #write: ((record: AuditRecord) => void) | null = null;
+
+  constructor(isEnabled: boolean) {
+    if (!isEnabled) return;
+    this.#write = (record): void => {
+      if (this.#early.length < EARLY_MAX) this.#early.push(record);
+    };
+  }
+
+  /** Passes on the records so far, and all later ones. */
+  open(write: (record: AuditRecord) => void): void {
+    this.#write = write;
+    for (const record of this.#early.splice(0)) write(record);
+  }
+
+  /** Reports what was left out. Later events are ignored. */
+  close(): void {
+    this.#budget.endPeriod();
+    this.#write = null;
+  }
+
+  loginRefused(port: "client" | "admin" | "metrics", caller: Caller, refusal: LoginRefusal): void {
+    const { remoteAddress: ip, sessionId = 0n, authInfo = [] } = caller;
+    const session = sessionId === 0n ? undefined : formatHex(sessionId);
+    const user = formatUsers(authInfo);
+    this.#offer({ session, user, ip, operation: "login", port, ...refusal, result: "failure" });
+  }
+
+  memberAdmitted(member: AuditedMember): void {
+    // Several members may share an address.
+    const source = [member.ip, member.server].join(" ");
+    this.#offer({ ...member, operation: "memberConnect", result: "success" }, source);
+  }
+
+  memberRefused(member: AuditedMember, refusal: LoginRefusal): void {
+    this.#offer({ ...member, ...refusal, operation: "memberConnect", result: "failure" });
+  }
+
+  certificatesChanged(port: string, { own, trusted }: Certificates): void {
+    this.#write?.({
+      operation: "certificateChange",
+      port,
+      certificate: own.fingerprint256,
+      trusted: trusted.map(({ fingerprint256 }) => fingerprint256).join(","),
+      result: "success",
+    });
+  }
+
+  certificatesRefused(port: string, reason: string): void {
+    this.#offer({ operation: "certificateChange", port, reason, result: "failure" });
+  }
+
+  #offer(record: AuditRecord, source = record.ip ?? ""): void {
+    if (this.#write === null) return;
+    this.#budget.offer({ ...record, user: cut(record.user), reason: cut(record.reason) }, source);
+  }
+}
+
+function cut(text: string | undefined): string | undefined {
+  if (text === undefined || text.length <= TEXT_LENGTH_MAX) return text;
+  return `${text.slice(0, TEXT_LENGTH_MAX)}...`;
+}
