@@ -13,6 +13,7 @@ const OpCode = {
   setData: 5,
   getChildren: 8,
   sync: 9,
+  auth: 100,
   closeSession: -11,
 } as const;
 
@@ -73,6 +74,12 @@ export function encodeCreate(xid: number, path: string, data: Buffer): Buffer {
 /** Encodes sync of one path. */
 export function encodeSync(xid: number, path: string): Buffer {
   return encodeRequest(xid, OpCode.sync, [encodeString(path)]);
+}
+
+/** Encodes addauth with the scheme `digest`. Its reply has a negative xid. */
+export function encodeDigestAuth(credentials: string): Buffer {
+  const body = [encodeInt32(0), encodeString("digest"), encodeString(credentials)];
+  return encodeRequest(-4, OpCode.auth, body);
 }
 
 /** Encodes closeSession. */
