@@ -14,7 +14,7 @@ const CONNECT_MS_MAX = 8000;
  */
 export async function findMembers(
   servers: string,
-  access: Pick<ClientOptions, "auth" | "sasl" | "tls"> = {},
+  access: Pick<ClientOptions, "auth" | "sasl" | "tls" | "tokenFile"> = {},
 ): Promise<PeerAddress[]> {
   const client = await connect(servers, {
     ...fixedSession,

@@ -28,6 +28,7 @@ import { Session } from "./session.ts";
 import { nodeTimers } from "./timers.ts";
 import { encodeData } from "./transaction.ts";
 import { nodeTransport, tlsTransport } from "./transport-node.ts";
+import { TokenFile } from "./transport-token.ts";
 import type { Transport } from "./transport.ts";
 import { ZkError, isRefusedLogin } from "./zk-error.ts";
 
@@ -68,8 +69,10 @@ export class Caller {
     this.chroot = new Chroot(chroot);
     this.defaultAcl = options.defaultAcl ?? openAcl;
     const sessionOptions = sessionOptionsOf(options, servers.length);
-    this.session = new Session(sessionOptions);
-    const timers = options.timers ?? nodeTimers;
+    const { timers = nodeTimers, tokenFile } = options;
+    const token = tokenFile === undefined ? null : new TokenFile(tokenFile, timers, this.#logger);
+    const auth = token === null ? sessionOptions.auth : [...sessionOptions.auth, token];
+    this.session = new Session({ ...sessionOptions, auth });
     const transport = transportOf(options);
     const sync = { op: OpCode.sync, action: "sync", read: readNothing };
     this.signal = new SessionSignal(this.session, timers, () =>
@@ -84,7 +87,7 @@ export class Caller {
     this.#driver = new SessionDriver({
       timers,
       logger: this.#logger,
-      transport: this.#withLogin(transport, sessionOptions),
+      transport: this.#withLogin(token?.before(transport) ?? transport, sessionOptions),
       servers: this.#servers,
       session: this.session,
       deliver: (effect) => this.#deliver(effect),

@@ -50,6 +50,8 @@ export interface ClientOptions {
   readonly readOnly?: boolean;
   /** Credentials for every connection, for example `{ scheme: "digest", auth: "user:pw" }`. */
   readonly auth?: readonly Credentials[];
+  /** A file with a token for the scheme `jwt`. It is read again for every connection. */
+  readonly tokenFile?: string;
   /** For nodes that are created without an ACL, as by recipes. @default open to everybody */
   readonly defaultAcl?: readonly Acl[];
   /** Logs in on every connection, before any other request. @default without SASL */

@@ -30,6 +30,12 @@ export interface SessionDriverParts {
  */
 const MOVE_DELAYS_MS = [0, 20, 50, 100];
 
+/**
+ * The least time between two accepted connections of a client with a token. A server that skips the
+ * token accepts the session before it closes, so the pauses after failures do not apply.
+ */
+const TOKEN_PAUSE_MS = 200;
+
 /** Runs one session over a transport. */
 export class SessionDriver {
   readonly #parts: SessionDriverParts;
@@ -40,6 +46,7 @@ export class SessionDriver {
   #cancelAttempt: () => void = nothing;
   #cancelTimer: () => void = nothing;
   #timerAtMs = Infinity;
+  #acceptedAtMs = -Infinity;
   #pumpIsDue = false;
   #undelivered: SessionEffect[] = [];
   #isDelivering = false;
@@ -100,7 +107,8 @@ export class SessionDriver {
     const { session, servers, timers } = this.#parts;
     if (session.hasEnded) return;
     const { server, delayMs } = this.#moves.shift() ?? servers.next();
-    this.#cancelAttempt = timers.start(delayMs, () => {
+    const pauseMs = session.hasToken ? this.#acceptedAtMs + TOKEN_PAUSE_MS - this.#nowMs() : 0;
+    this.#cancelAttempt = timers.start(Math.max(delayMs, pauseMs), () => {
       this.#cancelAttempt = nothing;
       this.#open(server);
     });
@@ -211,6 +219,7 @@ export class SessionDriver {
     const { deliver, logger, servers } = this.#parts;
     if (effect.type === "state" && answers.has(effect.state)) {
       servers.succeeded();
+      this.#acceptedAtMs = this.#nowMs();
       this.#moves = [];
     }
     try {

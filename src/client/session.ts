@@ -107,6 +107,10 @@ export class Session {
     return this.#lastZxidSeen;
   }
 
+  get hasToken(): boolean {
+    return this.#credentials.all.some(({ scheme }) => scheme === "jwt");
+  }
+
   /** Whether the session has ended permanently: it needs no more connections. */
   get hasEnded(): boolean {
     return this.#phase === "ended";

@@ -7,6 +7,8 @@ import type { ConfigValues } from "./config-values.ts";
 import type { ReadTextFile } from "./read-text-file.ts";
 import { readSaslSettings } from "./sasl-settings.ts";
 import type { SaslSettings } from "./sasl-settings.ts";
+import { readTokenSettings } from "./token-settings.ts";
+import type { TokenSettings } from "./token-settings.ts";
 
 /** How clients authenticate, and whether they must. */
 export interface AuthSettings extends SaslSettings {
@@ -36,6 +38,8 @@ export interface AuthSettings extends SaslSettings {
   readonly ensembleNames: ReadonlySet<string> | null;
   /** Subject of the client certificate whose owner may do everything; null when there is none. */
   readonly x509SuperUser: string | null;
+  /** Null when there is no scheme `jwt`. */
+  readonly tokens: TokenSettings | null;
 }
 
 /** ZooKeeper's own providers, by class name in lower case. */
@@ -45,6 +49,12 @@ const providers: ReadonlyMap<string, string> = new Map([
   ["org.apache.zookeeper.server.auth.ipauthenticationprovider", "ip"],
   ["org.apache.zookeeper.server.auth.saslauthenticationprovider", "sasl"],
   ["org.apache.zookeeper.server.auth.x509authenticationprovider", "x509"],
+]);
+
+/** The keys that switch on the schemes that ZooKeeper lacks. */
+const ownSchemes: ReadonlyMap<string, string> = new Map([
+  ["jwt", "ensemble.jwt.issuer"],
+  ["uri", "ensemble.ssl.uriIdentities"],
 ]);
 
 /**
@@ -81,6 +91,8 @@ export function readAuthSettings(
   hasTls: boolean,
 ): AuthSettings {
   const schemes = readSchemes(values, hasTls);
+  const tokens = readTokenSettings(values);
+  if (tokens !== null) schemes.add("jwt");
   const ensembleNames = splitList(values.text("ensembleAuthName"));
   if (ensembleNames !== null && !schemes.has("ensemble")) {
     const expected =
@@ -101,6 +113,7 @@ export function readAuthSettings(
     requiredSchemes: readRequiredSchemes(values, schemes),
     ensembleNames,
     x509SuperUser: values.text("X509AuthenticationProvider.superUser"),
+    tokens,
   };
 }
 
@@ -115,6 +128,8 @@ function readSchemes(values: ConfigValues, hasTls: boolean): Set<string> {
     schemes.add(scheme);
   }
   if (hasTls) schemes.add("x509");
+  // Also without TLS: a leader checks the ACLs that the clients of other servers send.
+  if (values.boolean("ensemble.ssl.uriIdentities")) schemes.add("uri");
   return schemes;
 }
 
@@ -131,7 +146,8 @@ function readRequiredSchemes(
   }
   for (const scheme of required) {
     if (!schemes.has(scheme)) {
-      throw values.error(key, `scheme '${scheme}' to be available: see authProvider.*`);
+      const setting = ownSchemes.get(scheme) ?? "authProvider.*";
+      throw values.error(key, `scheme '${scheme}' to be available: see ${setting}`);
     }
   }
   return required;

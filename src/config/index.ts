@@ -13,6 +13,8 @@ export type { IdentityLimits, LimitRule, Limits } from "./identity-limits.ts";
 export { readJvmFlags } from "./jvm-flags.ts";
 export type { JvmFlags } from "./jvm-flags.ts";
 export type { KerberosSettings } from "./kerberos-settings.ts";
+export { KEY_SET, parseKeySet } from "./key-set.ts";
+export type { KeySource, KeysUrl, TokenSettings } from "./token-settings.ts";
 export { loadServerConfig, readTextFile } from "./load-server-config.ts";
 export { WILDCARD_HOSTS } from "./membership.ts";
 export type { MetricsConfig, MetricsProviderName } from "./metrics-config.ts";

@@ -7,13 +7,13 @@ import type { Clock } from "../base/index.ts";
 import { nullLogger } from "../observe/index.ts";
 import { checkDataFolders, readServerKeys } from "../storage/index.ts";
 import type { ServerConfig } from "../config/index.ts";
-import { openKerberos, openPeerMechanism } from "./auth/index.ts";
+import { checkTokenKeys, openKerberos, openPeerMechanism } from "./auth/index.ts";
 import { listen } from "./net/endpoint.ts";
 import { ListenError } from "./net/listen-error.ts";
 import { ServerTls, probeMembers } from "./tls/index.ts";
 
 /**
- * @returns warnings about certificates, and about members that are not ready for TLS.
+ * @returns warnings about certificates, the issuer of tokens, and members not ready for TLS.
  * @throws StorageError when the data folders or their keys cannot be used.
  * @throws ConfigError when a key store, trust store or keytab cannot be used.
  * @throws ListenError when this machine cannot listen at a configured address.
@@ -33,7 +33,7 @@ export async function checkSurroundings(config: ServerConfig, clock: Clock): Pro
   if (metrics.provider === "prometheus") {
     await checkEndpoint("metrics", metrics.host, metrics.port ?? metrics.httpsPort);
   }
-  return checkTls(tls, config);
+  return [...(await checkTokenKeys(config.auth)), ...(await checkTls(tls, config))];
 }
 
 async function checkTls({ all, quorum }: ServerTls, config: ServerConfig): Promise<string[]> {

@@ -20,7 +20,7 @@ import {
 } from "./admin/index.ts";
 import { openAuditTrail } from "./audit/index.ts";
 import type { AuditTrail } from "./audit/index.ts";
-import { openKerberos } from "./auth/index.ts";
+import { openKerberos, openTokens } from "./auth/index.ts";
 import { ClientPorts } from "./clients/client-ports.ts";
 import { loadServerConfig } from "../config/index.ts";
 import type { ServerConfig } from "../config/index.ts";
@@ -198,6 +198,7 @@ async function startOn(storage: Storage, context: MemberContext): Promise<Runnin
     metrics,
     audit,
     kerberos: await openKerberos(config.auth, clock, complaints),
+    tokens: await openTokens(config.auth, clock, logger),
     fourLetterWord: (connection, word, rest) => words.answer(connection, word, rest),
     failed: reject,
   });
@@ -221,6 +222,7 @@ async function startOn(storage: Storage, context: MemberContext): Promise<Runnin
     audit?.serverStopping();
     metricsService.stop();
     reaper.stop();
+    processor.authenticator.tokens?.keys.stop();
     clients.close();
     processor.close();
     await replica.stop();
@@ -234,6 +236,7 @@ async function startOn(storage: Storage, context: MemberContext): Promise<Runnin
   files?.record(view.active, view.lastSeen);
   replica.start(election);
   reaper.start();
+  processor.authenticator.tokens?.keys.start();
   audit?.serverStarted();
   const { plainPort: clientPort, securePort: secureClientPort } = clients;
   const reload = (): Reloaded => facts.settings.reload();

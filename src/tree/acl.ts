@@ -6,12 +6,13 @@
 import type { Acl, Id } from "../wire/index.ts";
 import { isDistinguishedName } from "./distinguished-name.ts";
 import { addressMatches, isAddressRange } from "./ip-address.ts";
+import { isTokenSubject, isUriId } from "./workload-ids.ts";
 
 /** Schemes that clients may name in ACLs by default, as in ZooKeeper. */
 export const defaultAclSchemes: ReadonlySet<string> = new Set(["ip", "digest"]);
 
 /** Schemes whose identities are authenticated, so that `auth` may stand for them. */
-const authenticatedSchemes: ReadonlySet<string> = new Set(["digest", "sasl", "x509"]);
+const authenticatedSchemes: ReadonlySet<string> = new Set(["digest", "sasl", "x509", "uri", "jwt"]);
 
 /**
  * Whether one of `ids` has one of the permission bits `perms` in `acl`. An empty ACL allows
@@ -62,15 +63,25 @@ export function fixAcl(
     if (acl.findIndex((other) => isSame(other, entry)) < index) continue;
     const { perms, id } = entry;
     if (id.scheme === "auth") {
-      const own = authInfo.filter(
-        ({ scheme }) => authenticatedSchemes.has(scheme) && schemes.has(scheme),
-      );
+      const own = ownIds(authInfo, schemes);
       if (own.length === 0) return null;
       fixed.push(...own.map((ownId) => ({ perms, id: ownId })));
     } else if (isAcceptable(id, schemes)) fixed.push(entry);
     else return null;
   }
   return fixed;
+}
+
+/**
+ * Returns the identities that `auth` stands for. The URIs of a certificate take the place of its
+ * subject, which an authority may give to all workloads alike.
+ */
+function ownIds(authInfo: readonly Id[], schemes: ReadonlySet<string>): Id[] {
+  const own = authInfo.filter(
+    ({ scheme }) => authenticatedSchemes.has(scheme) && schemes.has(scheme),
+  );
+  const hasUri = own.some(({ scheme }) => scheme === "uri");
+  return hasUri ? own.filter(({ scheme }) => scheme !== "x509") : own;
 }
 
 function isSame(left: Acl, right: Acl): boolean {
@@ -91,6 +102,10 @@ function isAcceptable(id: Id, schemes: ReadonlySet<string>): boolean {
       return isPrincipal(id.id);
     case "x509":
       return isDistinguishedName(id.id);
+    case "uri":
+      return isUriId(id.id);
+    case "jwt":
+      return isTokenSubject(id.id);
     default:
       return false;
   }

@@ -19,3 +19,4 @@ export type { SessionOwner } from "./session-tracker.ts";
 export { TreeRecovery } from "./tree-recovery.ts";
 export { WatchTable } from "./watches.ts";
 export type { WatchAllowance, Watcher } from "./watches.ts";
+export { isTokenSubject, isUriId } from "./workload-ids.ts";

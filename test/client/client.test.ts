@@ -66,6 +66,18 @@ describe("waiting for the first session", () => {
   });
 });
 
+test("a client with a token pauses when a server closes right after accepting it", async () => {
+  const { transport, timers } = await connectClient("zk1", {
+    auth: [{ scheme: "jwt", auth: "old" }],
+  });
+  const first = transport.last;
+  first.handlers.closed(null);
+  await timers.advance(199);
+  expect(transport.last).toBe(first);
+  await timers.advance(1);
+  expect(transport.last).not.toBe(first);
+});
+
 test("a change of the watched node does not replace `watchSet` for a slow reader", async () => {
   const { client, transport, timers } = await connectClient();
   const events = client.watch("/a");

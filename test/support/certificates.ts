@@ -21,6 +21,8 @@ export interface IssueOptions {
   readonly addresses?: readonly string[];
   /** Host names that the certificate is valid for. */
   readonly hosts?: readonly string[];
+  /** URIs of its owner, such as a SPIFFE ID. */
+  readonly uris?: readonly string[];
   /** Start and end of its validity, in days from now. @default [-1, 1] */
   readonly days?: readonly [number, number];
 }
@@ -41,10 +43,11 @@ export class TestAuthority {
     this.credentials = (parent ?? this).#sign({ CN: name }, extensions, parentKey);
   }
 
-  issue({ subject, addresses = [], hosts = [], days }: IssueOptions): Credentials {
+  issue({ subject, addresses = [], hosts = [], uris = [], days }: IssueOptions): Credentials {
     const altNames = [
       ...addresses.map((ip) => ({ type: 7, ip })),
       ...hosts.map((value) => ({ type: 2, value })),
+      ...uris.map((value) => ({ type: 6, value })),
     ];
     const extensions = altNames.length === 0 ? [] : [{ name: "subjectAltName", altNames }];
     return this.#sign(subject, extensions, this.credentials.key, days);

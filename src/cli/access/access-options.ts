@@ -28,6 +28,7 @@ const OPTIONS = {
   "kerberos-config": ["<file>", "krb5.conf (default: $KRB5_CONFIG)"],
   "kerberos-kdc": ["<servers>", "host:port,host:port (default: from krb5.conf)"],
   "kerberos-service": ["<name>", "the servers' principal (default: zookeeper/_HOST)"],
+  "token-file": ["<file>", "log in with this JSON Web Token, read at each connection"],
   "auth-file": ["<file>", "identities, one per line: scheme:credentials"],
 } as const;
 

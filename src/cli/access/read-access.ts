@@ -10,6 +10,7 @@ export interface Access {
   readonly auth: readonly Credentials[];
   readonly tls?: TlsOptions;
   readonly sasl?: SaslOptions;
+  readonly tokenFile?: string;
 }
 
 /**
@@ -24,8 +25,10 @@ export function readAccess(flags: object, env: Environment, prefix = ""): Access
   }
   const lines = values.file("auth-file")?.toString("utf8").split(/\r?\n/u) ?? [];
   const place = `A line of '${values.text("auth-file") ?? ""}'`;
+  const tokenFile = values.text("token-file");
   return {
     auth: lines.filter((line) => line !== "").map((line) => readIdentity(place, line)),
+    ...(tokenFile !== undefined && { tokenFile }),
     ...(values.wants("tls") && { tls: readTls(values) }),
     ...(values.wants("sasl") && { sasl: readDigest(values) }),
     ...(values.wants("kerberos") && { sasl: readKerberos(values) }),

@@ -14,6 +14,7 @@ import type { SaslAcceptor } from "../../sasl/index.ts";
 import type { LoginRefusal } from "../audit/index.ts";
 import { addressId, digestIds } from "./identities.ts";
 import type { KerberosLogins } from "./kerberos-logins.ts";
+import type { TokenLogins } from "./tokens/token-logins.ts";
 
 /** The answer to an `auth` or `sasl` request. */
 export interface AuthReply {
@@ -26,13 +27,21 @@ export interface AuthReply {
   readonly isLast: boolean;
 }
 
+/** The ways to log in that a server has only if it is configured for them. */
+export interface Logins {
+  readonly kerberos?: KerberosLogins | undefined;
+  readonly tokens?: TokenLogins | undefined;
+}
+
 export class ClientAuthenticator {
   readonly settings: AuthSettings;
+  readonly tokens: TokenLogins | undefined;
   readonly #logger: Logger;
   readonly #kerberos: KerberosLogins | undefined;
 
-  constructor(settings: AuthSettings, logger: Logger, kerberos?: KerberosLogins) {
+  constructor(settings: AuthSettings, logger: Logger, { kerberos, tokens }: Logins = {}) {
     this.settings = settings;
+    this.tokens = tokens;
     this.#logger = logger;
     this.#kerberos = kerberos;
   }
@@ -41,10 +50,14 @@ export class ClientAuthenticator {
    * Creates the identity of a new connection from its address and its certificate.
    *
    * @param subject - the verified subject of the client's certificate; null without one.
+   * @param uris - the URIs of that certificate.
    */
-  begin(remoteAddress: string, subject: string | null): Identity {
+  begin(remoteAddress: string, subject: string | null, uris: readonly string[] = []): Identity {
     const ids = [addressId(remoteAddress)];
-    if (subject !== null) {
+    const takesUris = this.settings.schemes.has("uri");
+    if (takesUris) ids.unshift(...uris.map((id) => ({ scheme: "uri", id })));
+    // In ZooKeeper, all certificates with an empty subject share one identity.
+    if (subject !== null && !(takesUris && subject === "")) {
       const isSuper = subject === this.settings.x509SuperUser;
       if (isSuper) ids.unshift({ scheme: "super", id: subject });
       ids.unshift({ scheme: "x509", id: subject });
@@ -107,6 +120,8 @@ export class Identity {
   #isAdmitted: boolean;
   /** Undefined before the first SASL request. */
   #sasl: SaslAcceptor | null | undefined;
+  /** The error for requests while the client has sent tokens, but no valid one; else null. */
+  #tokenError: number | null = null;
 
   constructor(authenticator: ClientAuthenticator, remoteAddress: string, ids: readonly Id[]) {
     this.#authenticator = authenticator;
@@ -122,22 +137,29 @@ export class Identity {
 
   /** Whether requests other than `auth` and `sasl` are served. */
   get isAdmitted(): boolean {
-    return this.#isAdmitted;
+    return this.#isAdmitted && this.#tokenError === null;
+  }
+
+  /** The error for a request of a client that is not admitted. */
+  get refusalError(): number {
+    return this.#tokenError ?? ErrorCode.sessionClosedRequireSaslAuth;
   }
 
   /**
    * Answers an `auth` or `sasl` request. Returns null when the connection must be closed without an
-   * answer. A connection has one SASL exchange in its lifetime.
+   * answer. A connection has one SASL exchange in its lifetime. The answer to a token comes later.
    *
    * @throws WireError when the request cannot be read.
    */
-  answer(type: number, reader: JuteReader): AuthReply | null {
+  answer(type: number, reader: JuteReader): AuthReply | Promise<AuthReply> | null {
     return type === OpCode.sasl
       ? this.#answerSasl(readSaslToken(reader))
       : this.#answerAuth(readAuthPacket(reader));
   }
 
-  #answerAuth(packet: AuthPacket): AuthReply | null {
+  #answerAuth(packet: AuthPacket): AuthReply | Promise<AuthReply> | null {
+    const { tokens } = this.#authenticator;
+    if (packet.scheme === "jwt" && tokens !== undefined) return this.#answerToken(packet, tokens);
     const result = this.#authenticator.authenticate(packet, this.#remoteAddress);
     if (result === "dropped") return null;
     if (result === "refused") {
@@ -148,6 +170,24 @@ export class Identity {
       return { err: ErrorCode.authFailed, isLast: true, refusal };
     }
     this.#add(result);
+    return { err: ErrorCode.ok, isLast: false };
+  }
+
+  /**
+   * Clients repeat all their tokens at each connection, and give up their session at the first
+   * error. So only an invalid token gets one. A client without any valid token is not served,
+   * because it would silently miss the watch events of the nodes that it may no longer read.
+   */
+  async #answerToken({ scheme, auth }: AuthPacket, tokens: TokenLogins): Promise<AuthReply> {
+    const verdict = await tokens.verify(auth, this.#remoteAddress);
+    if (verdict.kind === "invalid") {
+      const refusal = { scheme, reason: verdict.reason };
+      return { err: ErrorCode.authFailed, isLast: true, refusal };
+    }
+    if (verdict.kind === "valid") this.#add([{ scheme, id: verdict.subject }]);
+    if (this.#ids.some((id) => id.scheme === scheme)) this.#tokenError = null;
+    else if (verdict.kind === "undecided") this.#tokenError = ErrorCode.connectionLoss;
+    else this.#tokenError ??= ErrorCode.authFailed;
     return { err: ErrorCode.ok, isLast: false };
   }
 

@@ -23,7 +23,7 @@ import {
 } from "../../wire/index.ts";
 import type { Acl, EventType, Id, TxnHeader } from "../../wire/index.ts";
 import { Meter } from "../accounts/index.ts";
-import type { Identity } from "../auth/index.ts";
+import type { AuthReply, Identity } from "../auth/index.ts";
 import type { AcceptedClient, ConnectionGate } from "./connection-gate.ts";
 import { RequestWait } from "../limits/index.ts";
 import type { LimitedConnection } from "../limits/index.ts";
@@ -102,7 +102,7 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
     this.#wait = new RequestWait(gate.limits.settings.throttledOpWaitMs);
     this.remoteAddress = peerAddress(socket);
     this.connectedAtMs = gate.nowMs();
-    this.identity = gate.authenticator.begin(this.remoteAddress, client.subject);
+    this.identity = gate.authenticator.begin(this.remoteAddress, client.subject, client.uris);
     this.count = new RequestCount(gate);
     this.meter = new Meter(gate.accounts, this);
     this.frames = new FramedSocket(socket, this, frameBytesMax);
@@ -272,9 +272,9 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
     this.count.received(bytes);
     this.#gate.touch(this);
     if (type === OpCode.auth || type === OpCode.sasl) {
-      this.#authenticate(xid, type, reader);
+      this.frames.after(this.identity.answer(type, reader), (one) => this.#answerLogin(xid, one));
     } else if (!this.identity.isAdmitted) {
-      this.#reply(xid, 0n, ErrorCode.sessionClosedRequireSaslAuth);
+      this.#reply(xid, 0n, this.identity.refusalError);
       this.end();
       this.#gate.audit?.loginRefused("client", this, NO_LOGIN);
     } else if (!this.meter.seat(this.#isNewSession && !this.isMovedAway)) {
@@ -350,8 +350,7 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
     }
   }
 
-  #authenticate(xid: number, type: number, reader: JuteReader): void {
-    const answer = this.identity.answer(type, reader);
+  #answerLogin(xid: number, answer: AuthReply | null): void {
     if (answer?.isLast !== false) this.#gate.metrics.authFailures += 1;
     const refusal = answer === null ? OTHER_ENSEMBLE : answer.refusal;
     if (refusal !== undefined) this.#gate.audit?.loginRefused("client", this, refusal);

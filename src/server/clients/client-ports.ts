@@ -3,6 +3,7 @@
  * with its own limits on connections.
  */
 import type { Socket } from "node:net";
+import { certificateUris } from "../auth/index.ts";
 import { ClientConnection } from "./client-connection.ts";
 import type { ClientGate } from "./client-connection.ts";
 import type { AcceptedClient } from "./connection-gate.ts";
@@ -133,9 +134,10 @@ export class ClientPorts {
     return {
       secured: (socket, certificate) => {
         const subject = certificate && subjectName(certificate);
+        const uris = certificate === null ? [] : certificateUris(certificate);
         // With `client.portUnification`, clients with TLS may use the plain port, too.
         const isSecure = this.#secure !== null && socket.localPort === this.#secure.port;
-        this.#add(socket, { subject, isSecure });
+        this.#add(socket, { subject, uris, isSecure });
       },
       refused: (remoteAddress, refusal) => {
         this.#gate.metrics.authFailures += 1;

@@ -17,6 +17,8 @@ import type { ConnectionStatistics } from "../metrics/statistics.ts";
 export interface AcceptedClient {
   /** The verified subject of its certificate; null without one. */
   readonly subject: string | null;
+  /** The URIs of that certificate. */
+  readonly uris?: readonly string[];
   /** Whether it connected to `secureClientPort`. */
   readonly isSecure: boolean;
 }

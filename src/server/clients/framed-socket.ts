@@ -13,6 +13,8 @@ import { FrameDecoder, JuteWriter, WireError } from "../../wire/index.ts";
 export const HoldReason = {
   /** The session is not open yet. */
   connecting: 1,
+  /** Later requests depend on a result that is not there yet, such as the verdict on a token. */
+  result: 64,
   /** Too many requests of this connection wait for an answer. */
   pending: 2,
   /** The server as a whole has too much to do. */
@@ -95,6 +97,19 @@ export class FramedSocket {
   /** Delivers no more frames until `release`; the rest of the current chunk is kept. */
   hold(reason: HoldReason): void {
     this.#holds |= reason;
+  }
+
+  /** Passes a result to `use`. Frames wait for a promised one; it is dropped if the socket ends. */
+  after<T>(result: T | Promise<T>, use: (result: T) => void): void {
+    if (!(result instanceof Promise)) {
+      use(result);
+      return;
+    }
+    this.hold(HoldReason.result);
+    void result.then((value) => {
+      if (!this.#isEnded) use(value);
+      this.release(HoldReason.result);
+    });
   }
 
   release(reason: HoldReason): void {

@@ -16,7 +16,7 @@ import { Accounts } from "../accounts/index.ts";
 import type { AccessAudit, AuditTrail } from "../audit/index.ts";
 import { createsEphemeral } from "./ephemeral-request.ts";
 import { ClientAuthenticator } from "../auth/index.ts";
-import type { KerberosLogins } from "../auth/index.ts";
+import type { Logins } from "../auth/index.ts";
 import { ClientAdmission } from "../clients/client-admission.ts";
 import type { ClientConnection, ClientGate } from "../clients/client-connection.ts";
 import { ClientHold } from "../clients/client-hold.ts";
@@ -35,7 +35,7 @@ import { RequestRouter } from "./request-router.ts";
 import { SessionService } from "../sessions/session-service.ts";
 import { ConnectionStatistics } from "../metrics/statistics.ts";
 
-export interface RequestProcessorOptions {
+export interface RequestProcessorOptions extends Logins {
   readonly config: ServerConfig;
   readonly sid: bigint;
   readonly clock: Clock;
@@ -45,8 +45,6 @@ export interface RequestProcessorOptions {
   readonly metrics: ServerMetrics;
   /** The audit log; undefined when it is off. */
   readonly audit: AuditTrail | undefined;
-  /** Absent when clients cannot use Kerberos. */
-  readonly kerberos?: KerberosLogins | undefined;
   fourLetterWord(connection: ClientConnection, word: string, rest: Buffer): WordOutcome;
   failed(error: unknown): void;
 }
@@ -88,7 +86,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     this.accounts = new Accounts(config.live, clock, options.complaints);
     this.#admission = new ClientAdmission(options, this.statistics);
     this.#readOnly = new ReadOnlyMode(config, clock.monotonicMs());
-    this.authenticator = new ClientAuthenticator(config.auth, logger, options.kerberos);
+    this.authenticator = new ClientAuthenticator(config.auth, logger, options);
     this.#sessions = new SessionService(
       {
         sid,
