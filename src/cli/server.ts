@@ -19,6 +19,8 @@ export interface ServerDeps extends ServeDeps {
    * throws the first one. Returns warnings about lesser problems.
    */
   readonly checkSurroundings: (config: ServerConfig) => Promise<readonly string[]>;
+  /** Returns the lines of the safety report. */
+  readonly checkSafety: (config: ServerConfig) => Promise<readonly string[]>;
   /** JVM flags from the environment, as ZooKeeper's start scripts read them. */
   readonly jvmFlags: Omit<JvmFlags, "commandLine">;
 }
@@ -34,7 +36,7 @@ export function registerServer(program: Command, deps: ServerDeps): void {
     .command("server")
     .description("run one server from a ZooKeeper configuration file")
     .argument("<file>", "configuration, such as zoo.cfg")
-    .option("--check", "validate the configuration and exit")
+    .option("--check", "validate the configuration, report what is open, and exit")
     .option(
       "-D <name=value>",
       "set a Java system property of ZooKeeper, like SERVER_JVMFLAGS and JVMFLAGS",
@@ -51,6 +53,7 @@ async function runServer(file: string, flags: ServerFlags, deps: ServerDeps): Pr
   if (flags.check === true) {
     for (const warning of config.warnings) deps.print(`warning: ${warning}`);
     for (const warning of await deps.checkSurroundings(config)) deps.print(`warning: ${warning}`);
+    for (const line of await deps.checkSafety(config)) deps.print(line);
     deps.print(describeServer(config));
     return;
   }

@@ -98,6 +98,10 @@ async function main(): Promise<void> {
       const { checkSurroundings } = await import("../server/index.ts");
       return checkSurroundings(config, systemClock);
     },
+    checkSafety: async (config) => {
+      const { checkSafety } = await import("../server/index.ts");
+      return checkSafety(config, systemClock);
+    },
     jvmFlags: {
       server: process.env["SERVER_JVMFLAGS"],
       common: process.env["JVMFLAGS"],

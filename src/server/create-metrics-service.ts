@@ -5,6 +5,7 @@
 import type { Clock } from "../base/index.ts";
 import type { Logger } from "../observe/index.ts";
 import type { Storage } from "../storage/index.ts";
+import { readFindings } from "./admin/safety-commands.ts";
 import { MetricsService, readFileDescriptors, readQuotaGauges } from "./metrics/index.ts";
 import type { LeaderGauges, ServerGauges } from "./metrics/index.ts";
 import { readTlsGauges } from "./metrics/tls-gauges.ts";
@@ -47,6 +48,7 @@ function readGauges(parts: ServerParts): ServerGauges {
   const { statistics, connections, watches, limits } = processor;
   let outstandingRequests = 0;
   for (const connection of connections) outstandingRequests += connection.pendingCount;
+  const findings = readFindings(parts, { replica, ensemble: view, clients: processor });
   const members = [...view.active.servers.values()];
   return {
     latencyMinMs: statistics.latency.minMs,
@@ -86,6 +88,7 @@ function readGauges(parts: ServerParts): ServerGauges {
     logPendingBytes: storage.pendingBytes,
     isQuarantined: storage.isQuarantined,
     filesByKey: storage.filesByKey,
+    safetyCodes: findings.map(({ code }) => code),
     quarantineCount: storage.quarantineCount,
   };
 }

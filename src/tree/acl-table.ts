@@ -7,6 +7,7 @@
 import { assertDefined } from "../base/index.ts";
 import { openAcl } from "../wire/index.ts";
 import type { Acl } from "../wire/index.ts";
+import { ClosedNodes, publicPerms } from "./open-nodes.ts";
 
 /** The number of the ACL that lets everybody do everything. */
 export const OPEN_ACL_INDEX = -1;
@@ -17,11 +18,14 @@ const closedAcl: readonly Acl[] = [{ perms: 0, id: { scheme: "world", id: "anyon
 interface Entry {
   readonly acl: readonly Acl[];
   readonly key: string;
+  readonly publicPerms: number;
   uses: number;
 }
 
 /** A table of shared ACLs with reference counts. */
 export class AclTable {
+  /** Follows the uses of the ACLs. */
+  readonly closedNodes = new ClosedNodes();
   readonly #entries = new Map<number, Entry>();
   readonly #indexes = new Map<string, number>();
   #lastIndex = 0;
@@ -50,13 +54,14 @@ export class AclTable {
     if (index === OPEN_ACL_INDEX) return;
     const entry = assertDefined(this.#entries.get(index), "A released ACL is in the table");
     entry.uses -= 1;
+    this.closedNodes.add(entry.publicPerms, -1);
     if (entry.uses <= 0) this.#forget(index, entry);
   }
 
   /** Adds an ACL under the number that a snapshot gives it, without any use yet. */
   define(index: number, acl: readonly Acl[]): void {
     const key = keyOf(acl);
-    this.#entries.set(index, { acl, key, uses: 0 });
+    this.#entries.set(index, { acl, key, publicPerms: publicPerms(acl), uses: 0 });
     this.#indexes.set(key, index);
     if (index > this.#lastIndex) this.#lastIndex = index;
   }
@@ -86,7 +91,9 @@ export class AclTable {
   }
 
   #use(index: number): void {
-    assertDefined(this.#entries.get(index), "A used ACL is in the table").uses += 1;
+    const entry = assertDefined(this.#entries.get(index), "A used ACL is in the table");
+    entry.uses += 1;
+    this.closedNodes.add(entry.publicPerms, 1);
   }
 
   #forget(index: number, entry: Entry): void {

@@ -34,6 +34,8 @@ import { nodeKind } from "./node-kind.ts";
 import type { NodeKind } from "./node-kind.ts";
 import { NodeStore } from "./node-store.ts";
 import type { ChangeStamp, TreeListener } from "./node-store.ts";
+import { publicPerms } from "./open-nodes.ts";
+import type { OpenNodes } from "./open-nodes.ts";
 import type { Quotas } from "./quotas.ts";
 import { statOf } from "./znode.ts";
 import type { ZNode } from "./znode.ts";
@@ -109,6 +111,16 @@ export class DataTree implements SnapshotSource {
   /** Number of nodes as ZooKeeper counts them: the root counts twice. */
   get nodeCount(): number {
     return this.#store.nodes.size;
+  }
+
+  /** The nodes that are open to everybody, without a walk through the tree. */
+  get openNodes(): OpenNodes {
+    const permsAt = (path: string): number => {
+      const node = this.getNode(path);
+      return node === undefined ? 0 : publicPerms(this.aclOf(node));
+    };
+    const { closedNodes } = this.#store.acls;
+    return closedNodes.others(this.nodeCount - 1, permsAt("/"), permsAt(CONFIG_PATH));
   }
 
   get ephemeralCount(): number {

@@ -7,7 +7,7 @@ import { expect, test } from "vitest";
 import { registerServer } from "../../src/cli/index.ts";
 import { systemClock } from "../../src/main/system-clock.ts";
 import { ConfigError, parseServerConfig } from "../../src/config/index.ts";
-import { checkSurroundings } from "../../src/server/index.ts";
+import { checkSafety, checkSurroundings } from "../../src/server/index.ts";
 
 const file = "zoo.cfg";
 /** The data folder of the checked configuration. A check must not create it. */
@@ -37,6 +37,7 @@ async function check(
     onStdinEnd: unwanted,
     print: (line) => printed.push(line),
     checkSurroundings: (config) => checkSurroundings(config, systemClock),
+    checkSafety: (config) => checkSafety(config, systemClock),
     jvmFlags: { server: "-Xmx1g -Dzookeeper.snapCount=5", common: undefined },
   });
   await program.parseAsync(["server", "--check", ...args, file], { from: "user" });
@@ -52,6 +53,11 @@ test("server --check prints warnings, and the server's id, role, port and folder
     expect.stringMatching(/^warning: zoo\.cfg:7: quorum\.cnxn\.threads\.size: has no effect/u),
     expect.stringMatching(/^warning: .*with 2 voters no failure is tolerated/u),
     expect.stringMatching(/^warning: .*autopurge\.purgeInterval: is 0/u),
+    ...[
+      ...["plain_client_port", "digest_without_tls", "anonymous_clients"],
+      ...["plain_quorum", "anonymous_servers"],
+      ...["open_root", "world_writable_nodes", "world_readable_nodes", "plain_files"],
+    ].map((code): unknown => expect.stringMatching(`^safety: ${code}: `)),
     `server 3 of 3, observer: clients on port 2181, data in ${data}, logs in ${data}/logs`,
   ]);
 });

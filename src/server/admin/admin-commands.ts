@@ -11,6 +11,7 @@ import { leadershipCommands } from "./leadership-commands.ts";
 import { memberCommands } from "./member-commands.ts";
 import { quorumCommands } from "./quorum-commands.ts";
 import { reportCommands } from "./report-commands.ts";
+import { safetyCommands } from "./safety-commands.ts";
 import type { ServerFacts } from "./server-facts.ts";
 import { settingsCommands } from "./settings-commands.ts";
 import { createSnapshotCommands } from "./snapshot-commands.ts";
@@ -46,6 +47,7 @@ export class AdminCommands {
       ...reportCommands,
       ...accountCommands,
       ...quorumCommands,
+      ...safetyCommands,
       ...leadershipCommands,
       ...memberCommands,
       ...settingsCommands,

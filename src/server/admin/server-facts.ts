@@ -10,6 +10,7 @@ import type { DataTree, WatchTable } from "../../tree/index.ts";
 import type { QuorumConfig, ServerSpec } from "../../wire/index.ts";
 import type { Learner } from "../../zab/index.ts";
 import type { Accounts } from "../accounts/index.ts";
+import type { ClientAuthenticator } from "../auth/index.ts";
 import type { ClientConnection } from "../clients/client-connection.ts";
 import type { ServerConfig } from "../../config/index.ts";
 import type { LeaderSessions } from "../sessions/leader-sessions.ts";
@@ -31,6 +32,7 @@ export type ServerMode = "standalone" | "leader" | "follower" | "observer" | "re
 
 /** The client-facing side of a server. */
 export interface ClientSide {
+  readonly authenticator: ClientAuthenticator;
   readonly statistics: ConnectionStatistics;
   readonly metrics: ServerMetrics;
   readonly connections: ReadonlySet<ClientConnection>;

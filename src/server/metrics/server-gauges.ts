@@ -69,6 +69,8 @@ export interface ServerGauges {
   readonly quarantineCount: number;
   /** Logs and snapshots by the id of their key; empty without a key file. */
   readonly filesByKey: ReadonlyMap<string, number>;
+  /** The codes of the findings in the safety report. */
+  readonly safetyCodes: readonly string[];
   /** Bytes that were appended to the log and are not synced yet. */
   readonly logPendingBytes: number;
 }

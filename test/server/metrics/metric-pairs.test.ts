@@ -44,6 +44,7 @@ function reading(gauges: Partial<Reading["gauges"]> = {}): Reading {
       isDiskStalled: false,
       isQuarantined: false,
       filesByKey: new Map(),
+      safetyCodes: [],
       quarantineCount: 0,
       ...gauges,
     },

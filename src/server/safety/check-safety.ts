@@ -1,0 +1,58 @@
+/** The safety report from a server's files. It changes nothing, so the server may be running. */
+import type { Clock } from "../../base/index.ts";
+import type { ServerConfig } from "../../config/index.ts";
+import { nullLogger } from "../../observe/index.ts";
+import { peekFolders, readServerKeys, verifyFolders } from "../../storage/index.ts";
+import { DataTree, StoredAcls } from "../../tree/index.ts";
+import type { OpenNodes } from "../../tree/index.ts";
+import type { SnapshotSink } from "../../wire/index.ts";
+import { ServerTls } from "../tls/index.ts";
+import { findRisks } from "./find-risks.ts";
+
+const ignore = (): void => undefined;
+const NO_SINK: SnapshotSink = { session: ignore, acl: ignore, node: ignore };
+
+/**
+ * Returns the lines of the report. Data that cannot be read leads to a warning among them.
+ *
+ * @throws ConfigError when a key store or trust store cannot be used.
+ */
+export async function checkSafety(config: ServerConfig, clock: Clock): Promise<string[]> {
+  const warnings: string[] = [];
+  const openNodes = await readOpenNodes(config).catch((error: unknown) => {
+    const reason = error instanceof Error ? error.message : String(error);
+    warnings.push(`warning: the ACLs of the nodes are not checked: ${reason}`);
+    return null;
+  });
+  const findings = findRisks({
+    config,
+    own: config.myId === null ? undefined : config.servers.get(config.myId),
+    tls: new ServerTls(config, clock, nullLogger),
+    nowMs: clock.wallMs(),
+    openNodes,
+    plainLinkCount: 0,
+    tokenKeysProblem: null,
+  });
+  const lines = findings.map(({ code, message, advice }) => `${code}: ${message}. ${advice}.`);
+  return [...warnings, ...lines.map((line) => `safety: ${line}`)];
+}
+
+async function readOpenNodes(config: ServerConfig): Promise<OpenNodes> {
+  if ((await peekFolders(config)).isUnused) return new DataTree().openNodes;
+  const { dataDir, dataLogDir } = config;
+  const keys = readServerKeys(config.diskEncryption);
+  const folders = { dataDir, dataLogDir, keys, logger: nullLogger };
+  const acls = new StoredAcls();
+  const { snapshotZxid } = await verifyFolders(folders, {
+    beginSnapshot: () => ({ sink: NO_SINK, finish: ignore }),
+    replay: (payload) => acls.replay(payload),
+  });
+  if (snapshotZxid < 0n) return new DataTree().openNodes;
+  const sink = acls.count();
+  const again = await verifyFolders(
+    { ...folders, snapshotZxidMax: snapshotZxid },
+    { beginSnapshot: () => ({ sink, finish: ignore }), replay: ignore },
+  );
+  if (again.snapshotZxid !== snapshotZxid) throw new Error("the snapshot was removed meanwhile");
+  return acls.openNodes;
+}

@@ -1,0 +1,132 @@
+/** The safety rules about ports. A port on loopback does not count as open. */
+import { isIP } from "node:net";
+import { isLoopback, peerAddress } from "../net/socket-address.ts";
+import type { SafetyFacts, SafetyRule } from "./safety-rule.ts";
+
+/** Four-letter words that list sessions. The password of a session follows from its id. */
+const REVEALING_WORDS = ["cons", "dump", "wchc", "wchp"];
+
+export const PORT_RULES: readonly SafetyRule[] = [
+  {
+    code: "plain_client_port",
+    find: (facts) => hasPlainClients(facts) && "Clients can connect without TLS",
+    advice: "Move them to secureClientPort, then remove clientPort or bind it to loopback",
+  },
+  ...(
+    [
+      ["digest_without_tls", "digest", "Passwords"],
+      ["tokens_without_tls", "jwt", "Tokens"],
+    ] as const
+  ).map(([code, scheme, secrets]): SafetyRule => ({
+    code,
+    find: (facts) =>
+      hasPlainClients(facts) &&
+      facts.config.auth.schemes.has(scheme) &&
+      `${secrets} of the scheme ${scheme} are accepted in clear text`,
+    advice: "Close the plain client port, or switch the scheme off",
+  })),
+  {
+    code: "anonymous_clients",
+    find: (facts) =>
+      admitsStrangers(facts) &&
+      !requiresProof(facts) &&
+      "Clients are served without a verified identity",
+    advice: "Require certificates, or set enforce.auth.schemes without ip and digest",
+  },
+  {
+    code: "revealing_words",
+    find: (facts) => {
+      const words = REVEALING_WORDS.filter((word) => facts.config.live.fourLetterWords.has(word));
+      const isOpen = words.length > 0 && admitsStrangers(facts);
+      return isOpen && `Anybody can list sessions with ${words.join(", ")}`;
+    },
+    advice: "Remove these words from 4lw.commands.whitelist",
+  },
+  {
+    code: "plain_quorum",
+    find: (facts) =>
+      hasOpenQuorumPorts(facts) &&
+      (facts.tls.quorum?.settings.takesPlain !== false || facts.plainLinkCount > 0) &&
+      "Servers can exchange data without TLS",
+    advice: "Set sslQuorum, transfer the leadership, then remove portUnification",
+  },
+  {
+    code: "anonymous_servers",
+    find: (facts) =>
+      hasOpenQuorumPorts(facts) &&
+      !checksServers(facts) &&
+      "Others than the members can connect as servers",
+    advice: "Require sslQuorum with its checks of hosts, or set quorum.auth.serverRequireSasl",
+  },
+  {
+    code: "plain_admin_port",
+    find: (facts) =>
+      hasOpenAdminPort(facts) &&
+      facts.config.admin.https?.takesPlain !== false &&
+      "The admin server accepts plain HTTP",
+    advice: "Set admin.forceHttps, or bind admin.serverAddress to loopback",
+  },
+  {
+    code: "anonymous_admin",
+    find: (facts) => {
+      const { https } = facts.config.admin;
+      const isGuarded = https?.takesPlain === false && https.clientAuth === "need";
+      return hasOpenAdminPort(facts) && !isGuarded && "Anybody can list sessions at the admin port";
+    },
+    advice: "Set admin.forceHttps and admin.needClientAuth, or bind the port to loopback",
+  },
+  {
+    code: "plain_metrics_port",
+    find: ({ config: { metrics } }) =>
+      metrics.provider === "prometheus" &&
+      metrics.port !== null &&
+      isReachable(metrics.host) &&
+      "Metrics are served with plain HTTP",
+    advice: "Set metricsProvider.httpsPort instead of metricsProvider.httpPort",
+  },
+];
+
+/** The DNS is not asked, so every name but `localhost` counts. Null means all interfaces. */
+function isReachable(host: string | null): boolean {
+  if (host === null) return true;
+  if (isIP(host) === 0) return host !== "localhost";
+  return !isLoopback(peerAddress({ remoteAddress: host }));
+}
+
+function hasPlainClients({ config, own }: SafetyFacts): boolean {
+  // A reconfiguration may have moved the port since the start.
+  if (own?.clientAddress !== undefined) return isReachable(own.clientAddress.host);
+  return config.clientPort !== null && isReachable(config.clientPortAddress);
+}
+
+/** True if another machine can connect to a client port without a certificate. */
+function admitsStrangers(facts: SafetyFacts): boolean {
+  const { secureClientPort, secureClientPortAddress, tls } = facts.config;
+  const isSecureOpen = secureClientPort !== null && isReachable(secureClientPortAddress);
+  return hasPlainClients(facts) || (isSecureOpen && tls?.clientAuth !== "need");
+}
+
+/** Everybody has an address, and `digest` accepts any password. */
+function requiresProof({ config }: SafetyFacts): boolean {
+  const required = config.auth.requiredSchemes;
+  return required !== null && !required.has("ip") && !required.has("digest");
+}
+
+function hasOpenQuorumPorts({ config, own }: SafetyFacts): boolean {
+  if (!config.replicated) return false;
+  return (
+    config.quorumListenOnAllIps || (own?.addresses ?? []).some(({ host }) => isReachable(host))
+  );
+}
+
+function checksServers({ config, tls }: SafetyFacts): boolean {
+  if (config.quorumSasl?.isRequired === true) return true;
+  const settings = tls.quorum?.settings;
+  return (
+    settings?.takesPlain === false && settings.clientAuth === "need" && settings.checksAccepted
+  );
+}
+
+function hasOpenAdminPort({ config: { admin } }: SafetyFacts): boolean {
+  return admin.isEnabled && isReachable(admin.address);
+}

@@ -1,0 +1,32 @@
+/** The types of the safety report: its input, its rules and its findings. */
+import type { ServerConfig } from "../../config/index.ts";
+import type { OpenNodes } from "../../tree/index.ts";
+import type { ServerSpec } from "../../wire/index.ts";
+import type { ServerTls } from "../tls/index.ts";
+
+/** A server that runs, or one as it would start. */
+export interface SafetyFacts {
+  readonly config: ServerConfig;
+  /** The server's line among the members in force; undefined if it is standalone. */
+  readonly own: ServerSpec | undefined;
+  readonly tls: ServerTls;
+  readonly nowMs: number;
+  /** Null when the tree is not known. */
+  readonly openNodes: OpenNodes | null;
+  /** Open links with other servers that have no TLS. */
+  readonly plainLinkCount: number;
+  /** The reason why the keys for tokens cannot be loaded; null if there is none. */
+  readonly tokenKeysProblem: string | null;
+}
+
+export interface Finding {
+  /** Stable, for alerts. It has no hyphen, because `mntr` makes it a part of a metric's name. */
+  readonly code: string;
+  readonly message: string;
+  readonly advice: string;
+}
+
+export interface SafetyRule extends Omit<Finding, "message"> {
+  /** Returns the message, or false if nothing is open. It runs at each scrape. */
+  readonly find: (facts: SafetyFacts) => string | false;
+}

@@ -1,0 +1,85 @@
+/** The safety report of a running server, and the one from its files. */
+import { mkdirSync, writeFileSync } from "node:fs";
+import { expect, test } from "vitest";
+import { randomInt, seededRandom } from "../../src/base/index.ts";
+import { ZkError, joinPath } from "../../src/client/index.ts";
+import type { Acl, EnsembleClient } from "../../src/client/index.ts";
+import { loadServerConfig, parseServerConfig } from "../../src/config/index.ts";
+import { systemClock } from "../../src/main/system-clock.ts";
+import { checkSafety } from "../../src/server/index.ts";
+import type { Finding } from "../../src/server/safety/index.ts";
+import { isAllowed } from "../../src/tree/index.ts";
+import { connect } from "../support/strict-client.ts";
+import { temporaryFolder } from "../support/temporary-folder.ts";
+import { startInProcess } from "./support/in-process-server.ts";
+
+const mine = { perms: 31, id: { scheme: "ip", id: "127.0.0.1" } };
+const world = (perms: number) => ({ perms, id: { scheme: "world", id: "anyone" } });
+const anyAddress = { perms: 2, id: { scheme: "ip", id: "0.0.0.0/0" } };
+const ACLS = [[mine], [world(31)], [mine, world(1)], [mine, world(4)], [mine, anyAddress]];
+
+async function start() {
+  const settings = "admin.serverPort=0\nsnapCount=100\nforceSync=no\npreAllocSize=64";
+  const { file, server } = await startInProcess(settings);
+  const ask = (name: string) => fetch(`http://127.0.0.1:${server.adminPort}/commands/${name}`);
+  /** Returns the server's report, after comparing it with that from the files. */
+  const report = async (): Promise<string> => {
+    const { findings } = (await (await ask("safety")).json()) as { findings: Finding[] };
+    const lines = findings.map((one) => `safety: ${one.code}: ${one.message}. ${one.advice}.`);
+    const check = () => checkSafety(loadServerConfig(file), systemClock);
+    await expect.poll(check, { timeout: 30_000 }).toEqual(lines);
+    return lines.join("\n");
+  };
+  return { ask, report, address: `127.0.0.1:${server.clientPort}` };
+}
+
+async function aclsBelow(client: EnsembleClient, path: string): Promise<(readonly Acl[])[]> {
+  if (path === "/zookeeper/config") return [];
+  const { children } = await client.getChildren(path);
+  const below = children.map((name) => aclsBelow(client, joinPath(path, name)));
+  return [(await client.getAcl(path)).acl, ...(await Promise.all(below)).flat()];
+}
+
+test("the findings about a new tree end when its nodes are closed", async () => {
+  const { ask, report, address } = await start();
+  await using client = await connect(address);
+  const metrics = async (): Promise<unknown> => (await ask("monitor")).json();
+  expect(await report()).toMatch(/^safety: open_root.*change 3 nodes.*read 3 nodes/su);
+  expect(await metrics()).toMatchObject({ open_root_ensemble_safety_finding: 1 });
+  for (const path of ["/", "/zookeeper", "/zookeeper/quota"]) await client.setAcl(path, [mine]);
+  expect(await report()).toMatch(/^safety: plain_files: .*$/u);
+  expect(await metrics()).toMatchObject({ open_root_ensemble_safety_finding: 0 });
+});
+
+test("after random changes and snapshots, the counts are those of a walk", async () => {
+  const { report, address } = await start();
+  const random = seededRandom(9);
+  const pick = <T>(list: readonly T[]): T => list[randomInt(random, 0, list.length)]!;
+  const anyPath = () => `/n${randomInt(random, 0, 40)}`;
+  for (let round = 0; round < 8; round++) {
+    await using client = await connect(address);
+    const changes: (() => Promise<unknown>)[] = [
+      () => client.create(anyPath(), "", { acl: pick(ACLS) }),
+      () => client.create(anyPath(), "", { acl: pick(ACLS), mode: "ephemeral" }),
+      () => client.setAcl(anyPath(), pick(ACLS)),
+      () => client.delete(anyPath()),
+      () => client.transaction().create(anyPath(), "").delete(anyPath()).commit(),
+    ];
+    const refused = (error: unknown) => expect(error).toBeInstanceOf(ZkError);
+    await Promise.all(Array.from({ length: 40 }, () => pick(changes)().catch(refused)));
+    const acls = await aclsBelow(client, "/");
+    const stranger = [{ scheme: "ip", id: "127.0.0.2" }];
+    const count = (perms: number) => acls.filter((acl) => isAllowed(acl, perms, stranger)).length;
+    expect(await report()).toMatch(new RegExp(`change ${count(30)} .*read ${count(1)} `, "su"));
+  }
+});
+
+test("damaged data is a warning, and the other findings stay", async () => {
+  const folder = temporaryFolder();
+  mkdirSync(`${folder}/version-2`);
+  writeFileSync(`${folder}/version-2/snapshot.5`, "damaged");
+  const config = parseServerConfig(`dataDir=${folder}\nclientPort=1`, "zoo.cfg", () => null);
+  const [first, second] = await checkSafety(config, systemClock);
+  expect(first).toContain("warning: the ACLs of the nodes are not checked: ");
+  expect(second).toContain("safety: plain_client_port: ");
+});

@@ -1,0 +1,90 @@
+/** The rules of the safety report: each setting that opens a closed server has its codes. */
+import { readFileSync } from "node:fs";
+import { expect, test } from "vitest";
+import { parseServerConfig } from "../../../src/config/index.ts";
+import { systemClock } from "../../../src/main/system-clock.ts";
+import { nullLogger } from "../../../src/observe/index.ts";
+import { SAFETY_CODES, findRisks } from "../../../src/server/safety/index.ts";
+import type { SafetyFacts } from "../../../src/server/safety/safety-rule.ts";
+import { ServerTls } from "../../../src/server/tls/index.ts";
+import { parseQuorumConfig } from "../../../src/wire/index.ts";
+import { TestAuthority } from "../../support/certificates.ts";
+import { MountedSecret } from "../../support/mounted-secret.ts";
+import { TOKEN_LINES } from "../../support/token-issuer.ts";
+
+/** It has one of its two days left. */
+const authority = new TestAuthority();
+const own = authority.issue({ subject: { CN: "a" }, days: [-1, 400] });
+const lists = authority.revoke([], 30);
+
+/** Returns the codes of a closed server with further lines. The server is not started. */
+function codesOf(lines: string, facts: Partial<SafetyFacts> = {}): string {
+  const secret = new MountedSecret({ own, trusted: [authority], lists });
+  const text = `dataDir=/d\ninitLimit=5\nsyncLimit=2\nserver.1=a:1:2\nserver.2=b:1:2
+secureClientPort=3\nsslQuorum=true\nensemble.encryption.keyFile=/k
+ensemble.ssl.crlFile=${secret.crlFile}\n${secret.lines()}${secret.lines("ssl")}${lines}`;
+  const config = parseServerConfig(text, "zoo.cfg", () => "1");
+  const findings = findRisks({
+    config,
+    own: config.servers.get(1n),
+    tls: new ServerTls(config, systemClock, nullLogger),
+    nowMs: Date.now(),
+    openNodes: { readable: 0, writable: 0, isRootOpen: false },
+    plainLinkCount: 0,
+    tokenKeysProblem: null,
+    ...facts,
+  });
+  return findings.map(({ code }) => code).join(" ");
+}
+
+const PLAIN = "plain_client_port digest_without_tls anonymous_clients";
+const ENFORCE = "ssl.clientAuth=want\nenforce.auth.enabled=true\nenforce.auth.schemes=";
+const ADMIN = "admin.serverAddress=0.0.0.0\n";
+const TOKENS = `${TOKEN_LINES}ensemble.jwt.keysFile=/k\nDigestAuthenticationProvider.enabled=false`;
+const PROMETHEUS = "org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider";
+
+test.each([
+  ["", ""],
+  ["clientPort=4", PLAIN],
+  ["clientPort=4\nclient.portUnification=true", PLAIN],
+  ["clientPort=4\nclientPortAddress=127.example.test", PLAIN],
+  ["clientPort=4\nclientPortAddress=::1", ""],
+  ["clientPort=4\nclientPortAddress=localhost", ""],
+  [`clientPort=4\n${TOKENS}`, "plain_client_port tokens_without_tls anonymous_clients"],
+  [`${ENFORCE}x509,digest`, "anonymous_clients"],
+  [`${ENFORCE}x509\n4lw.commands.whitelist=*`, "revealing_words"],
+  ["4lw.commands.whitelist=*", ""],
+  ["sslQuorum=false", "plain_quorum anonymous_servers"],
+  ["portUnification=true", "plain_quorum anonymous_servers"],
+  ["ssl.quorum.hostnameVerification=false", "anonymous_servers"],
+  [ADMIN, "plain_admin_port anonymous_admin"],
+  [`${ADMIN}admin.forceHttps=true`, "anonymous_admin"],
+  [`${ADMIN}admin.forceHttps=true\nadmin.needClientAuth=true`, ""],
+  [`metricsProvider.className=${PROMETHEUS}`, "plain_metrics_port"],
+  ["skipACL=yes", "acls_skipped"],
+  ["ensemble.encryption.decryptOnly=true", "plain_files"],
+])("%j gives %j", (lines, codes) => {
+  expect(codesOf(lines)).toBe(codes);
+});
+
+test("the state of a running server counts", () => {
+  expect(codesOf("", { plainLinkCount: 1 })).toBe("plain_quorum");
+  expect(codesOf("", { tokenKeysProblem: "away" })).toBe("token_keys_stale");
+  const moved = parseQuorumConfig("server.1=a:1:2;a:5").servers.get(1n);
+  expect(codesOf("clientPort=4\nclientPortAddress=127.0.0.1", { own: moved })).toBe(PLAIN);
+});
+
+test.each([
+  [0.5, ""],
+  [0.7, "certificate_ends_soon"],
+  [23, "certificate_ends_soon"],
+  [24, "certificate_ends_soon crl_ends_soon"],
+])("the last fifth of a lifetime is soon: after %d days, %j", (days, codes) => {
+  expect(codesOf("", { nowMs: Date.now() + days * 86_400_000 })).toBe(codes);
+});
+
+test("docs/safety.md lists the codes", () => {
+  expect(readFileSync("docs/safety.md", "utf8").match(/(?<=^\| `)\w+(?=`)/gmu)).toEqual(
+    SAFETY_CODES,
+  );
+});
