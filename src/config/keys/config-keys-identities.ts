@@ -19,9 +19,10 @@ export const IDENTITY_LIMIT_KEYS: readonly ConfigKey[] = [
   limit("connections", "Connections"),
   {
     name: "ensemble.limits.*",
-    kind: "text",
+    // For a text, the chart would demand quotes around the limits.
+    kind: "integer",
     default: null,
     live: "identityLimits",
-    doc: "[Rules](limits.md#rules) with other limits for some identities.",
+    doc: "[Rules](limits.md#rules) with other limits for the identity in `<rule>.identity`.",
   },
 ];

@@ -1,6 +1,6 @@
 /** The rules of `ensemble.limits`: how they are read, and whom they charge. */
 import { expect, test } from "vitest";
-import { parseServerConfig } from "../../../src/config/index.ts";
+import { checkSettings, parseServerConfig } from "../../../src/config/index.ts";
 import { findHolder } from "../../../src/server/accounts/find-holder.ts";
 
 const HASH = "D/InIHSb7yEEbrWz8b9l71RjZJU=";
@@ -49,6 +49,11 @@ test.each([
 
 test("A rule has the defaults that it does not replace", () => {
   expect(holderOf([`digest:bob:${HASH}`]).limits).toMatchObject({ watches: 0, connections: 6 });
+});
+
+test("A rule is valid in spec.config", () => {
+  const rule = { "ensemble.limits.a.identity": "sasl:a", "ensemble.limits.a.watches": "9" };
+  expect(checkSettings(rule)).toEqual([]);
 });
 
 test("The settings are shown without the hash of a rule", () => {
