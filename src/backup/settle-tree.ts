@@ -5,8 +5,8 @@
  * - It begins a new epoch, so that clients accept servers that have less than they saw.
  * - It raises the counters of sequential nodes above all numbers that were ever given out.
  */
-import { parentPath, decodeTxn, makeZxid, openAcl, OpCode } from "../wire/index.ts";
-import type { SingleTxn, Txn } from "../wire/index.ts";
+import { parentPath, decodeTxn, effectiveParts, makeZxid, openAcl, OpCode } from "../wire/index.ts";
+import type { Txn } from "../wire/index.ts";
 import type { DataTree } from "../tree/index.ts";
 
 /** Name of the nodes that exist only to raise a counter. */
@@ -43,9 +43,7 @@ export function settleTree(
 
 /** Notes the counters that a later transaction has given out. */
 export function noteCounters(counters: Map<string, number>, payload: Buffer): void {
-  const { txn } = decodeTxn(payload);
-  const parts: readonly SingleTxn[] = txn.type === OpCode.multi ? txn.txns : [txn];
-  for (const part of parts) {
+  for (const part of effectiveParts(decodeTxn(payload).txn)) {
     if (!("parentCVersion" in part)) continue;
     const parent = parentPath(part.path);
     counters.set(parent, Math.max(counters.get(parent) ?? 0, part.parentCVersion));

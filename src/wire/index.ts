@@ -120,7 +120,14 @@ export {
 export type { AuthPacket, ConnectRequest, ConnectResponse, SetWatches } from "./session-records.ts";
 export { SnapshotBodyDecoder, encodeSnapshotBody } from "./snapshot-body.ts";
 export type { SnapshotNode, SnapshotSink, SnapshotSource } from "./snapshot-body.ts";
-export { decodeTxn, payloadZxid, readTxnHeader, writeTxn, writeTxnHeader } from "./txn.ts";
+export {
+  decodeTxn,
+  effectiveParts,
+  payloadZxid,
+  readTxnHeader,
+  writeTxn,
+  writeTxnHeader,
+} from "./txn.ts";
 export type {
   CheckVersionTxn,
   CloseSessionTxn,

@@ -127,6 +127,8 @@ export interface TxnDigest {
 
 /** Bytes that a `TxnDigest` takes in a payload. */
 const DIGEST_BYTES = 12;
+/** Bytes of the record of an `ErrorTxn`. */
+const ERROR_BYTES = 4;
 
 /** A decoded payload. */
 export interface DecodedTxn {
@@ -226,6 +228,8 @@ function readTxn(reader: JuteReader, type: number): Txn {
   const readPart = (r: JuteReader): SingleTxn => {
     const partType = r.readInt();
     const data = r.readBuffer() ?? Buffer.alloc(0);
+    // ZooKeeper changes the type of the parts before a failing one, and keeps their longer records.
+    if (partType === OpCode.error && data.length > ERROR_BYTES) return { type: partType, err: 0 };
     return readSingleTxn(new JuteReader(data), partType);
   };
   return { type, txns: reader.readVector(readPart, 8) ?? [] };
@@ -313,6 +317,12 @@ export function writeTxn(
   if (digest === null) return;
   writer.writeInt(digest.version);
   writer.writeLong(BigInt.asIntN(64, digest.treeDigest));
+}
+
+/** Returns the operations of a transaction that take effect: none if one of them has failed. */
+export function effectiveParts(txn: Txn): readonly SingleTxn[] {
+  const parts = txn.type === OpCode.multi ? txn.txns : [txn];
+  return parts.some(({ type }) => type === OpCode.error) ? [] : parts;
 }
 
 /** Returns the zxid of a payload without decoding the rest. */

@@ -8,7 +8,13 @@ import { readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { inspectLogFile, noKeys } from "../../src/storage/index.ts";
-import { OpCode, decodeTxn } from "../../src/wire/index.ts";
+import {
+  JuteReader,
+  OpCode,
+  decodeTxn,
+  effectiveParts,
+  readTxnHeader,
+} from "../../src/wire/index.ts";
 import { unusualWarnings } from "./support/apache-warnings.ts";
 import { installApacheZooKeeper } from "./support/apache-zookeeper.ts";
 import { connectTo, expectSameTrees, moveSession, useAll } from "./support/mixed-use.ts";
@@ -37,6 +43,24 @@ const KNOWN_TYPES = new Set<number>([
   OpCode.closeSession,
   OpCode.error,
 ]);
+
+/**
+ * Returns a copy of a record in which all parts of a failed multi have the type `error`. ZooKeeper
+ * makes this change when it applies the multi, which may be before or after it logs it.
+ */
+function asApplied(payload: Buffer): Buffer {
+  const copy = Buffer.from(payload);
+  const { txn } = decodeTxn(copy);
+  if (txn.type !== OpCode.multi || effectiveParts(txn).length > 0) return copy;
+  const reader = new JuteReader(copy);
+  readTxnHeader(reader);
+  for (let left = reader.readInt(); left > 0; left--) {
+    copy.writeInt32BE(OpCode.error, reader.offset);
+    reader.readInt();
+    reader.readBuffer();
+  }
+  return copy;
+}
 
 const installers = (["3.9", "3.8"] as const).map((line) => () => installApacheZooKeeper(line));
 
@@ -151,7 +175,7 @@ await describeWithPeers("Voters and observers of Apache 3.8, 3.9 and ours", inst
       if (!name.startsWith("log.")) continue;
       await inspectLogFile(join(folder, name), noKeys, ({ payload, isProven }) => {
         expect(isProven).toBe(true);
-        records.set(decodeTxn(payload).header.zxid, Buffer.from(payload));
+        records.set(decodeTxn(payload).header.zxid, asApplied(payload));
       });
     }
     return records;

@@ -4,7 +4,15 @@
  * field.
  */
 import { describe, expect, test } from "vitest";
-import { JuteWriter, OpCode, decodeTxn, openAcl, writeTxn } from "../../src/wire/index.ts";
+import { DataTree } from "../../src/tree/index.ts";
+import {
+  JuteWriter,
+  OpCode,
+  decodeTxn,
+  effectiveParts,
+  openAcl,
+  writeTxn,
+} from "../../src/wire/index.ts";
 import type { TxnDigest } from "../../src/wire/index.ts";
 
 const digest: TxnDigest = { version: 2, treeDigest: 0x0000_0004_2f61_6263n };
@@ -51,6 +59,19 @@ describe("decodeTxn()", () => {
       txn: { path: "/abc", data: null, acl: openAcl, ephemeral: true, parentCVersion },
       digest: found,
     });
+  });
+
+  test.each([
+    ["an Ensemble leader", "ffffffff 00000004 00000000"],
+    ["a ZooKeeper leader", `00000002 00000008 ${abc}`],
+    ["a ZooKeeper server that has applied it", `ffffffff 00000008 ${abc}`],
+  ])("reads a failed multi from %s, with the same results and no effect", (_, deletion) => {
+    const parts = [deletion, "ffffffff 00000004 ffffff9b", "ffffffff 00000004 fffffffe"];
+    const { header, txn } = decodeTxn(payload(OpCode.multi, "00000003", ...parts));
+    expect(new DataTree().apply(header, txn).results).toEqual(
+      [0, -101, -2].map((err) => ({ type: OpCode.error, err })),
+    );
+    expect(effectiveParts(txn)).toEqual([]);
   });
 
   test("throws an error that names an unknown type", () => {

@@ -1,8 +1,8 @@
 /** `ensemble backup log`: finds transactions in an archive, such as the one that deleted a node. */
 import { findStretches, openArchive, openStore, readHistory } from "../../backup/index.ts";
 import type { StoreKeys } from "../../backup/index.ts";
-import { OpCode, decodeTxn } from "../../wire/index.ts";
-import type { Txn } from "../../wire/index.ts";
+import { OpCode, decodeTxn, effectiveParts } from "../../wire/index.ts";
+import type { SingleTxn } from "../../wire/index.ts";
 import { describeTxn, formatTxn } from "../inspect/format-txn.ts";
 import { chooseEnsemble } from "./choose-ensemble.ts";
 
@@ -25,15 +25,15 @@ export async function runLog(
   const isFiltered = flags.path !== undefined || deleted;
   for await (const payload of readHistory(store, stretches)) {
     const decoded = decodeTxn(payload);
-    const isMeant = pathsOf(decoded.txn, deleted).some((changed) => isWithin(changed, path));
+    const paths = effectiveParts(decoded.txn).flatMap((part) => pathsOf(part, deleted));
+    const isMeant = paths.some((changed) => isWithin(changed, path));
     if (isFiltered && !isMeant) continue;
     print(json ? JSON.stringify(describeTxn(decoded, false)) : formatTxn(decoded, false));
   }
 }
 
-/** Returns the nodes that a transaction changes, or only those that it deletes. */
-function pathsOf(txn: Txn, isDeleted: boolean): readonly string[] {
-  if (txn.type === OpCode.multi) return txn.txns.flatMap((part) => pathsOf(part, isDeleted));
+/** Returns the nodes that an operation changes, or only those that it deletes. */
+function pathsOf(txn: SingleTxn, isDeleted: boolean): readonly string[] {
   if (txn.type === OpCode.closeSession) return txn.paths ?? [];
   if (!("path" in txn)) return [];
   const deletes = txn.type === OpCode.delete || txn.type === OpCode.deleteContainer;
