@@ -1,4 +1,3 @@
-import fc from "fast-check";
 import { expect, test } from "vitest";
 import { SubtreeError, describeStep } from "../../src/backup/index.ts";
 import { batchSteps, countChanges } from "../../src/backup/plan-batches.ts";
@@ -8,6 +7,7 @@ import { counterOf } from "../../src/backup/read-subtree.ts";
 import type { LiveNode } from "../../src/backup/read-subtree.ts";
 import type { SubtreeNode } from "../../src/backup/subtree-format.ts";
 import { openAcl } from "../../src/wire/index.ts";
+import { fc } from "../support/seeded-fast-check.ts";
 
 const options = { root: "/app", deletesExtra: true, raiseMax: 100 } as const;
 

@@ -1,8 +1,8 @@
-import fc from "fast-check";
 import { expect, test } from "vitest";
 import { SubtreeError, SubtreeParser, formatSubtree } from "../../src/backup/index.ts";
 import type { Subtree } from "../../src/backup/index.ts";
 import { openAcl } from "../../src/wire/index.ts";
+import { fc } from "../support/seeded-fast-check.ts";
 
 const header = {
   path: "/app",

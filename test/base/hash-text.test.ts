@@ -1,6 +1,6 @@
-import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { hashText } from "../../src/base/index.ts";
+import { fc } from "../support/seeded-fast-check.ts";
 
 describe("hashText()", () => {
   test("is FNV-1a of 64 bits", () => {

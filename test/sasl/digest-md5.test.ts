@@ -1,8 +1,8 @@
-import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { DigestMd5Acceptor } from "../../src/sasl/index.ts";
 import { respond } from "../support/digest-md5-client.ts";
 import type { ResponseOptions } from "../support/digest-md5-client.ts";
+import { fc } from "../support/seeded-fast-check.ts";
 
 const passwords = new Map([
   ["bob", "bobsecret"],

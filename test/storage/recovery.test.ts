@@ -1,7 +1,6 @@
 /** Tests of a server's start: after crashes at any point, and on damaged folders. */
 import { cpSync, readFileSync, readdirSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import path from "node:path";
-import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 
 import { scanLogFile } from "../../src/storage/log-file-reader.ts";
@@ -26,6 +25,7 @@ import {
   recoverFrom,
   RememberingTarget,
 } from "./support/storage-world.ts";
+import { fc } from "../support/seeded-fast-check.ts";
 
 /**
  * Returns a server's folder with one log file for each list of zxids in `logs`, and a snapshot at

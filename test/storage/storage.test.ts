@@ -2,7 +2,6 @@
 import { chmodSync, mkdirSync, readFileSync, readdirSync, statSync, writeFileSync } from "node:fs";
 import { renameSync, rmSync } from "node:fs";
 import path from "node:path";
-import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { Storage, StorageError } from "../../src/storage/index.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
@@ -19,6 +18,7 @@ import {
   range,
   recoverFrom,
 } from "./support/storage-world.ts";
+import { fc } from "../support/seeded-fast-check.ts";
 
 function namesIn(folder: string, prefix = ""): string[] {
   const names = readdirSync(path.join(folder, "version-2"));

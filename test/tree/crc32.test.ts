@@ -1,7 +1,7 @@
 import { crc32 } from "node:zlib";
-import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { crc32Finish, CRC32_INITIAL, crc32Update, crc32UpdateText } from "../../src/tree/crc32.ts";
+import { fc } from "../support/seeded-fast-check.ts";
 
 describe("crc32Update()", () => {
   test("gives the check value of the polynomial", () => {

@@ -1,9 +1,9 @@
-import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { DataTree } from "../../src/tree/index.ts";
 import { TreeDigest, contentChecksum, nodeDigest } from "../../src/tree/digest.ts";
 import { OpCode } from "../../src/wire/index.ts";
 import { LeaderRig, createBody, setDataBody } from "./support/leader-rig.ts";
+import { fc } from "../support/seeded-fast-check.ts";
 
 /** Computes the digest of a tree from scratch. */
 function digestFromScratch(tree: DataTree): bigint {

@@ -1,5 +1,4 @@
 /** Tests random requests against the laws that hold for all requests. */
-import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { DataTree } from "../../src/tree/index.ts";
 import { contentChecksum, nodeDigest } from "../../src/tree/digest.ts";
@@ -17,6 +16,7 @@ import {
   setAclBody,
   setDataBody,
 } from "./support/leader-rig.ts";
+import { fc } from "../support/seeded-fast-check.ts";
 
 type Call = readonly [type: number, body: Buffer];
 

@@ -1,7 +1,7 @@
-import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { SessionTracker } from "../../src/tree/index.ts";
 import { ErrorCode } from "../../src/wire/index.ts";
+import { fc } from "../support/seeded-fast-check.ts";
 
 describe("SessionTracker", () => {
   test("rounds deadlines up to the next tick", () => {

@@ -1,9 +1,9 @@
-import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { WatchTable } from "../../src/tree/index.ts";
 import type { Watcher } from "../../src/tree/index.ts";
 import { WatcherType } from "../../src/tree/watches.ts";
 import { EventType } from "../../src/wire/index.ts";
+import { fc } from "../support/seeded-fast-check.ts";
 
 class Recorder implements Watcher {
   readonly events: string[] = [];

@@ -1,6 +1,6 @@
-import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { FrameDecoder, WireError } from "../../src/wire/index.ts";
+import { fc } from "../support/seeded-fast-check.ts";
 
 function frame(payload: Buffer): Buffer {
   const length = Buffer.alloc(4);

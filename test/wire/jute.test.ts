@@ -1,6 +1,6 @@
-import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { JuteReader, JuteWriter, WireError } from "../../src/wire/index.ts";
+import { fc } from "../support/seeded-fast-check.ts";
 
 /** A field that a writer can write and a reader can read back. */
 type Field =

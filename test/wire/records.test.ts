@@ -1,5 +1,4 @@
 /** Tests round trips of all records, and the decoding of truncated and random bytes. */
-import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import {
   JuteReader,
@@ -61,6 +60,7 @@ import type {
   SingleTxn,
   Txn,
 } from "../../src/wire/index.ts";
+import { fc } from "../support/seeded-fast-check.ts";
 
 const long = fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n });
 const int = fc.integer();

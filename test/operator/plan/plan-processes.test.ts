@@ -1,4 +1,3 @@
-import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { planProcesses } from "../../../src/operator/plan/index.ts";
 import type {
@@ -6,6 +5,7 @@ import type {
   ObservedProcesses,
   ProcessAction,
 } from "../../../src/operator/plan/index.ts";
+import { fc } from "../../support/seeded-fast-check.ts";
 
 const NOW_MS = 100_000;
 

@@ -2,7 +2,6 @@
  * Property tests of the ensemble planner: it never takes an unsafe step, whatever is wrong. The
  * conditions of each action are stated here again, independently of the planner's code.
  */
-import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import {
   describeConditions,
@@ -16,6 +15,7 @@ import type {
   ObservedEnsembleMember,
 } from "../../../src/operator/plan/index.ts";
 import { situationAny } from "./support/situations.ts";
+import { fc } from "../../support/seeded-fast-check.ts";
 
 type Action = EnsembleStep["action"];
 type Kind = Action["kind"];
