@@ -247,7 +247,7 @@ export class Preparer {
     const growth = (data === null ? 0 : data.length) - node.dataLength;
     if (!this.#limits.allowsGrowth(path, growth)) return failure(ErrorCode.quotaExceeded);
     if (!isVersion(request.version, node.version)) return failure(ErrorCode.badVersion);
-    const version = (node.version + 1) | 0;
+    const version = nextVersion(node.version);
     this.#limits.grew(context.zxid, path, growth);
     this.#changes.setData(node, data, version, context);
     return { type: OpCode.setData, path, data, version };
@@ -261,7 +261,7 @@ export class Preparer {
     const node = this.#checked(path, Perms.admin, context);
     if (typeof node === "number") return failure(node);
     if (!isVersion(request.version, node.aversion)) return failure(ErrorCode.badVersion);
-    const version = (node.aversion + 1) | 0;
+    const version = nextVersion(node.aversion);
     this.#changes.setAcl(node, acl, version, context.zxid);
     return { type: OpCode.setACL, path, acl, version };
   }
@@ -271,7 +271,7 @@ export class Preparer {
     const node = this.#checked(path, Perms.read, context);
     if (typeof node === "number") return failure(node);
     if (!isVersion(request.version, node.version)) return failure(ErrorCode.badVersion);
-    return { type: OpCode.check, path, version: (node.version + 1) | 0 };
+    return { type: OpCode.check, path, version: nextVersion(node.version) };
   }
 
   /** Checks the ACL last: a client without permission first learns what else is wrong. */
@@ -382,4 +382,9 @@ function hasParentPath(path: string): boolean {
 
 function isVersion(expected: number, current: number): boolean {
   return expected === -1 || expected === current;
+}
+
+/** Skips -1: a client that sent this version back would match any version (ZOOKEEPER-4743). */
+function nextVersion(version: number): number {
+  return version === -2 ? 0 : (version + 1) | 0;
 }

@@ -193,6 +193,17 @@ describe("prepare()", () => {
     });
   });
 
+  test.each([
+    [2 ** 31 - 1, -(2 ** 31)],
+    [-2, 0],
+    [-1, 0],
+  ])("ZOOKEEPER-4743: version %i is followed by %i, never by -1", (before, version) => {
+    const rig = rigWithNodes();
+    Object.assign(rig.tree.getNode("/a")!, { version: before, aversion: before });
+    expect(rig.propose(OpCode.setData, setDataBody("/a", "x")).txn).toMatchObject({ version });
+    expect(rig.propose(OpCode.setACL, setAclBody("/a", readOnly)).txn).toMatchObject({ version });
+  });
+
   test("takes into account proposals that are not applied yet", () => {
     const rig = new LeaderRig({ windowMax: 100 });
     const steps: [type: number, body: Buffer, code: number][] = [
