@@ -11,6 +11,9 @@ import { isTokenSubject, isUriId } from "./workload-ids.ts";
 /** Schemes that clients may name in ACLs by default, as in ZooKeeper. */
 export const defaultAclSchemes: ReadonlySet<string> = new Set(["ip", "digest"]);
 
+/** Bounds the work for an ACL with many `auth` entries, before its size is known. */
+const EXPANDED_ENTRIES_MAX = 100_000;
+
 /** Schemes whose identities are authenticated, so that `auth` may stand for them. */
 const authenticatedSchemes: ReadonlySet<string> = new Set(["digest", "sasl", "x509", "uri", "jwt"]);
 
@@ -59,12 +62,12 @@ export function fixAcl(
 ): Acl[] | null {
   if (acl === null || acl.length === 0) return null;
   const fixed: Acl[] = [];
-  for (const [index, entry] of acl.entries()) {
-    if (acl.findIndex((other) => isSame(other, entry)) < index) continue;
+  let own: Id[] | undefined;
+  for (const entry of withoutDuplicates(acl)) {
     const { perms, id } = entry;
     if (id.scheme === "auth") {
-      const own = ownIds(authInfo, schemes);
-      if (own.length === 0) return null;
+      own ??= ownIds(authInfo, schemes);
+      if (own.length === 0 || fixed.length > EXPANDED_ENTRIES_MAX) return null;
       fixed.push(...own.map((ownId) => ({ perms, id: ownId })));
     } else if (isAcceptable(id, schemes)) fixed.push(entry);
     else return null;
@@ -84,10 +87,10 @@ function ownIds(authInfo: readonly Id[], schemes: ReadonlySet<string>): Id[] {
   return hasUri ? own.filter(({ scheme }) => scheme !== "x509") : own;
 }
 
-function isSame(left: Acl, right: Acl): boolean {
-  return (
-    left.perms === right.perms && left.id.scheme === right.id.scheme && left.id.id === right.id.id
-  );
+function withoutDuplicates(acl: readonly Acl[]): Iterable<Acl> {
+  if (acl.length === 1) return acl;
+  const keyOf = ({ perms, id }: Acl): string => JSON.stringify([perms, id.scheme, id.id]);
+  return new Map(acl.map((entry) => [keyOf(entry), entry])).values();
 }
 
 function isAcceptable(id: Id, schemes: ReadonlySet<string>): boolean {

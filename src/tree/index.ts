@@ -22,3 +22,4 @@ export { TreeRecovery } from "./tree-recovery.ts";
 export { WatchTable } from "./watches.ts";
 export type { WatchAllowance, Watcher } from "./watches.ts";
 export { isTokenSubject, isUriId } from "./workload-ids.ts";
+export { idBytes } from "./txn-size.ts";

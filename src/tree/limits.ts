@@ -32,6 +32,8 @@ export interface LimitOptions {
   readonly enforceQuota: boolean;
   /** Most bytes that the paths of a session's ephemeral nodes may take in a transaction. */
   readonly ephemeralBytesMax: number;
+  /** Most bytes of the operations in a transaction. @default no limit */
+  readonly txnBytesMax?: number;
   /** Called for each ephemeral node that is one too many for its session. */
   ephemeralsExceeded?(owner: bigint, limit: number): void;
   /** Called for each request that exceeds a limit of a quota. */
@@ -55,6 +57,10 @@ export class Limits {
   constructor(tree: DataTree, options: LimitOptions) {
     this.#tree = tree;
     this.#options = options;
+  }
+
+  get txnBytesMax(): number {
+    return this.#options.txnBytesMax ?? Infinity;
   }
 
   /** Whether a new node with `owner` as its `ephemeralOwner` stays within the limits. */

@@ -68,6 +68,7 @@ import type {
   PreparedTxn,
   ReconfigGate,
 } from "./prepare-request.ts";
+import { roomAfter } from "./txn-size.ts";
 
 /** Nodes that nobody can delete. */
 const permanentPaths: ReadonlySet<string> = new Set([
@@ -200,6 +201,7 @@ export class Preparer {
     }
     const node = { path, data, acl, parentCVersion: (parent.cversion + 1) | 0 };
     const txn = createTxn(type, node, request);
+    if (roomAfter(txn, this.#limits.txnBytesMax) < 0) return failure(ErrorCode.badArguments);
     const owner = ownerOf(txn, context.sessionId);
     const length = data === null ? 0 : data.length;
     if (!this.#limits.allowsNode(path, length, owner)) return failure(ErrorCode.quotaExceeded);
@@ -262,8 +264,10 @@ export class Preparer {
     if (typeof node === "number") return failure(node);
     if (!isVersion(request.version, node.aversion)) return failure(ErrorCode.badVersion);
     const version = nextVersion(node.aversion);
+    const txn = { type: OpCode.setACL, path, acl, version } as const;
+    if (roomAfter(txn, this.#limits.txnBytesMax) < 0) return failure(ErrorCode.badArguments);
     this.#changes.setAcl(node, acl, version, context.zxid);
-    return { type: OpCode.setACL, path, acl, version };
+    return txn;
   }
 
   #check(context: RequestContext, request: PathVersionRequest): SingleTxn {
@@ -296,13 +300,15 @@ export class Preparer {
   #multi(context: RequestContext, ops: readonly (MultiOp | KeeperOp)[]): MultiTxn | ErrorTxn {
     if (!ops.every(hasKnownFlags)) return failure(ErrorCode.marshallingError);
     const txns: SingleTxn[] = [];
+    let room = this.#limits.txnBytesMax;
     this.#changes.begin();
     for (const [index, op] of ops.entries()) {
       const made = isKeeperOp(op)
         ? prepareKeeperOp(this.#preparerFor(context), op)
         : this.#multiOp(context, op);
       const parts = Array.isArray(made) ? made : [made];
-      const [first] = parts;
+      for (const part of parts) room = roomAfter(part, room);
+      const first = room < 0 ? failure(ErrorCode.badArguments) : parts[0];
       if (first?.type === OpCode.error) {
         this.#changes.rollback();
         this.#limits.rollBack(context.zxid);

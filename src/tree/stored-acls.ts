@@ -3,7 +3,7 @@
  * running server may lack the memory. It takes two passes: `replay` remembers what the log does to
  * ACLs, and `count` then goes through the snapshot.
  */
-import { OpCode, decodeTxn } from "../wire/index.ts";
+import { OpCode, decodeTxn, effectiveParts } from "../wire/index.ts";
 import type { SingleTxn, SnapshotSink } from "../wire/index.ts";
 import { OPEN_ACL_INDEX } from "./acl-table.ts";
 import { ownerOf } from "./create-mode.ts";
@@ -29,9 +29,7 @@ export class StoredAcls {
   /** Takes the next transaction after the snapshot. @throws WireError */
   replay(payload: Buffer): void {
     const { header, txn } = decodeTxn(payload);
-    const parts = txn.type === OpCode.multi ? txn.txns : [txn];
-    if (parts.some(({ type }) => type === OpCode.error)) return;
-    for (const part of parts) this.#remember(part, header.clientId);
+    for (const part of effectiveParts(txn)) this.#remember(part, header.clientId);
   }
 
   /** Returns the sink for the snapshot. Call it once, after the last transaction. */

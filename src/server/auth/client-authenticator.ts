@@ -11,10 +11,14 @@ import type { AuthPacket, Id, JuteReader } from "../../wire/index.ts";
 import type { AuthSettings } from "../../config/index.ts";
 import { DigestMd5Acceptor } from "../../sasl/index.ts";
 import type { SaslAcceptor } from "../../sasl/index.ts";
+import { idBytes } from "../../tree/index.ts";
 import type { LoginRefusal } from "../audit/index.ts";
 import { addressId, digestIds } from "./identities.ts";
 import type { KerberosLogins } from "./kerberos-logins.ts";
 import type { TokenLogins } from "./tokens/token-logins.ts";
+
+/** All identities travel with each write, and a packet that is too long would end the link. */
+const IDS_BYTES_MAX = 64 * 1024;
 
 /** The answer to an `auth` or `sasl` request. */
 export interface AuthReply {
@@ -169,7 +173,7 @@ export class Identity {
         : { reason: "addauth names a scheme that this server does not have" };
       return { err: ErrorCode.authFailed, isLast: true, refusal };
     }
-    this.#add(result);
+    if (!this.#add(result)) return tooMany(packet.scheme);
     return { err: ErrorCode.ok, isLast: false };
   }
 
@@ -184,7 +188,9 @@ export class Identity {
       const refusal = { scheme, reason: verdict.reason };
       return { err: ErrorCode.authFailed, isLast: true, refusal };
     }
-    if (verdict.kind === "valid") this.#add([{ scheme, id: verdict.subject }]);
+    if (verdict.kind === "valid" && !this.#add([{ scheme, id: verdict.subject }])) {
+      return tooMany(scheme);
+    }
     if (this.#ids.some((id) => id.scheme === scheme)) this.#tokenError = null;
     else if (verdict.kind === "undecided") this.#tokenError = ErrorCode.connectionLoss;
     else this.#tokenError ??= ErrorCode.authFailed;
@@ -199,17 +205,28 @@ export class Identity {
     if (step.kind === "failed")
       return this.#authenticator.refuseSasl(step.reason, this.#remoteAddress);
     if (step.kind === "accepted") {
-      this.#add([{ scheme: "sasl", id: step.user }]);
+      if (!this.#add([{ scheme: "sasl", id: step.user }])) {
+        return { ...tooMany("sasl"), token: null };
+      }
       const { saslSuperUsers } = this.#authenticator.settings;
       if (saslSuperUsers.has(step.user)) this.#add([{ scheme: "super", id: "" }]);
     }
     return { err: ErrorCode.ok, token: step.token, isLast: false };
   }
 
-  #add(ids: readonly Id[]): void {
+  /** Returns false, and adds nothing, if there is no room. */
+  #add(ids: readonly Id[]): boolean {
     const isNew = (id: Id): boolean =>
       !this.#ids.some((known) => known.scheme === id.scheme && known.id === id.id);
-    this.#ids = [...this.#ids, ...ids.filter(isNew)];
-    this.#isAdmitted = this.#authenticator.admits(this.#ids);
+    const all = [...this.#ids, ...ids.filter(isNew)];
+    if (all.reduce((sum, id) => sum + idBytes(id), 0) > IDS_BYTES_MAX) return false;
+    this.#ids = all;
+    this.#isAdmitted = this.#authenticator.admits(all);
+    return true;
   }
+}
+
+function tooMany(scheme: string): AuthReply {
+  const reason = `the identities of a connection may take ${IDS_BYTES_MAX} bytes`;
+  return { err: ErrorCode.authFailed, isLast: true, refusal: { scheme, reason } };
 }

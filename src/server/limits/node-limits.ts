@@ -4,8 +4,8 @@ import { formatHex } from "../../wire/index.ts";
 import type { FrameLimits } from "../../zab/index.ts";
 import type { QuotaReport } from "./quota-report.ts";
 
-/** Bytes of a closeSession transaction besides the paths in it, rounded up. */
-const CLOSE_SESSION_BYTES = 64;
+/** Bytes of a transaction besides its paths or operations, rounded up. */
+const TXN_FRAME_BYTES = 64;
 
 /** The configured limits. */
 export interface NodeLimitSettings {
@@ -24,11 +24,14 @@ export function createNodeLimits(
   frameLimits: Pick<FrameLimits, "inForce">,
 ): NonNullable<PrepareOptions["limits"]> {
   const { enforceQuota, ephemeralBytesMax } = settings;
+  const fitting = (): number => 2 * frameLimits.inForce - TXN_FRAME_BYTES;
   return {
     enforceQuota,
     get ephemeralBytesMax() {
-      const fitting = 2 * frameLimits.inForce - CLOSE_SESSION_BYTES;
-      return Math.min(ephemeralBytesMax ?? fitting, fitting);
+      return Math.min(ephemeralBytesMax ?? Infinity, fitting());
+    },
+    get txnBytesMax() {
+      return fitting();
     },
     quotaExceeded: (excess) => {
       report.add(excess);
