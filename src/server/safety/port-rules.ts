@@ -93,7 +93,11 @@ function isReachable(host: string | null): boolean {
   return !isLoopback(peerAddress({ remoteAddress: host }));
 }
 
-function hasPlainClients({ config, own }: SafetyFacts): boolean {
+function hasPlainClients(facts: SafetyFacts): boolean {
+  return hasOpenClientPort(facts) && !facts.config.isClientTlsRequired;
+}
+
+function hasOpenClientPort({ config, own }: SafetyFacts): boolean {
   // A reconfiguration may have moved the port since the start.
   if (own?.clientAddress !== undefined) return isReachable(own.clientAddress.host);
   return config.clientPort !== null && isReachable(config.clientPortAddress);
@@ -103,7 +107,8 @@ function hasPlainClients({ config, own }: SafetyFacts): boolean {
 function admitsStrangers(facts: SafetyFacts): boolean {
   const { secureClientPort, secureClientPortAddress, tls } = facts.config;
   const isSecureOpen = secureClientPort !== null && isReachable(secureClientPortAddress);
-  return hasPlainClients(facts) || (isSecureOpen && tls?.clientAuth !== "need");
+  const isAnyOpen = isSecureOpen || hasOpenClientPort(facts);
+  return hasPlainClients(facts) || (isAnyOpen && tls?.clientAuth !== "need");
 }
 
 /** Everybody has an address, and `digest` accepts any password. */

@@ -39,6 +39,7 @@ ensemble.ssl.crlFile=${secret.crlFile}\n${secret.lines()}${secret.lines("ssl")}$
 
 const PLAIN = "plain_client_port digest_without_tls anonymous_clients";
 const ENFORCE = "ssl.clientAuth=want\nenforce.auth.enabled=true\nenforce.auth.schemes=";
+const TLS_ONLY = "clientPort=4\nclient.portUnification=true\nensemble.ssl.required=true\n";
 const ADMIN = "admin.serverAddress=0.0.0.0\n";
 const TOKENS = `${TOKEN_LINES}ensemble.jwt.keysFile=/k\nDigestAuthenticationProvider.enabled=false`;
 const PROMETHEUS = "org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider";
@@ -47,6 +48,8 @@ test.each([
   ["", ""],
   ["clientPort=4", PLAIN],
   ["clientPort=4\nclient.portUnification=true", PLAIN],
+  [TLS_ONLY, ""],
+  [`${TLS_ONLY}ssl.clientAuth=none`, "anonymous_clients"],
   ["clientPort=4\nclientPortAddress=127.example.test", PLAIN],
   ["clientPort=4\nclientPortAddress=::1", ""],
   ["clientPort=4\nclientPortAddress=localhost", ""],
