@@ -19,7 +19,15 @@ import { HAS_PODS } from "./support/which-cluster.ts";
 const NAMESPACE = "tls";
 const DOMAIN = `${NAMESPACE}.svc.cluster.local`;
 const PATIENCE_MS = 240_000;
+const ACCOUNT = "/var/run/secrets/kubernetes.io/serviceaccount";
 const BASE = {
+  config: {
+    "ensemble.jwt.issuer": "https://kubernetes.default.svc",
+    "ensemble.jwt.audience": "zk",
+    "ensemble.jwt.keysUrl": "https://kubernetes.default.svc/openid/v1/jwks",
+    "ensemble.jwt.caFile": `${ACCOUNT}/ca.crt`,
+    "ensemble.jwt.bearerTokenFile": `${ACCOUNT}/token`,
+  },
   replicas: 3,
   storage: { size: "100Mi" },
   resources: { requests: { cpu: "10m", memory: "64Mi" } },
@@ -43,10 +51,10 @@ async function want(tls: object, reason = "InSync"): Promise<void> {
 }
 
 /** Connects to the first member, and returns the client's identities. */
-async function logIn(tls?: object, firstConnectTimeoutMs = 30_000): Promise<string> {
+async function logIn(tls?: object, options: object = {}): Promise<string> {
   const [pod] = await ensemble.pods();
   const access = tls && { tls: { ...tls, servername: `zk.${DOMAIN}` } };
-  const client = await connect(`${pod?.status.podIP}:2181`, { ...access, firstConnectTimeoutMs });
+  const client = await connect(`${pod?.status.podIP}:2181`, { ...access, ...options });
   return JSON.stringify(await client.whoAmI().finally(() => client.close()));
 }
 
@@ -81,13 +89,18 @@ describe.skipIf(!HAS_PODS)("An ensemble without TLS", () => {
     await removeOperator();
   }, PATIENCE_MS);
 
-  test("turns it on, for members, its archiver and clients who want it", async () => {
+  test("turns it on, for members, its archiver and a client with a token", async () => {
     await load.during("turn TLS on", () => want({ enabled: true }));
     const required = { ssl_quorum: true, port_unification: false };
     expect(await ensemble.tls()).toMatchObject([required, required, required]);
     await untilArchiverFollowsWithTls();
     const { data } = await get<{ data: Record<string, string> }>(`cm zk-ca-bundle -n ${NAMESPACE}`);
-    expect(await logIn({ ca: data["ca.crt"] })).not.toContain("x509");
+    const token = await kubectl(`create token default --audience=zk -n ${NAMESPACE}`);
+    const identities = await logIn(
+      { ca: data["ca.crt"] },
+      { auth: [{ scheme: "jwt", auth: token }] },
+    );
+    expect(identities).toContain(`system:serviceaccount:${NAMESPACE}:default`);
   });
 
   test("has lost no session and no acknowledged write", async () => {
@@ -101,7 +114,10 @@ describe.skipIf(!HAS_PODS)("An ensemble without TLS", () => {
     await apply({ apiVersion: "v1", kind: "Secret", metadata: named("zk-tls"), stringData });
     await want({ quorum: { secretName: "zk-tls" }, client: { secretName: "zk-tls" } });
     expect(await logIn(issue("billing", ["billing"]))).toContain("CN=billing");
-    await Promise.all([undefined, { ca }].map((tls) => expect(logIn(tls, 1000)).rejects.toThrow()));
+    const brief = { firstConnectTimeoutMs: 1000 };
+    await Promise.all(
+      [undefined, { ca }].map((tls) => expect(logIn(tls, brief)).rejects.toThrow()),
+    );
     // Its kubelet would bring the archiver the new files within a minute and a half.
     await kubectl(`annotate pod -l ensemble.dev/archives=zk -n ${NAMESPACE} example.com/look=now`);
     await untilArchiverFollowsWithTls();

@@ -1,6 +1,7 @@
 /**
  * The pods of members. Whatever the spec says, they meet Kubernetes' `restricted` pod security
- * standard, write only to their volumes and /tmp, and have no token for the API server.
+ * standard, write only to their volumes and /tmp, and have a token for the API server only if
+ * their settings name it.
  */
 import type { Ensemble } from "../api/ensemble.ts";
 import type { ProbeSpec } from "../api/ensemble-spec.ts";
@@ -39,6 +40,7 @@ export const LOCAL_VOLUMES = "cluster-autoscaler.kubernetes.io/safe-to-evict-loc
 
 /** Folders in a pod. */
 const CONFIG_FOLDER = "/etc/ensemble";
+const ACCOUNT_FOLDER = "/var/run/secrets/kubernetes.io/serviceaccount/";
 export const DATA_FOLDER = "/var/lib/ensemble/data";
 /** Only exists if the log has a volume of its own. */
 export const LOG_FOLDER = "/var/lib/ensemble/log";
@@ -61,7 +63,7 @@ export function buildPodTemplate(ensemble: Ensemble, options: PodOptions): objec
       },
     },
     spec: {
-      automountServiceAccountToken: false,
+      automountServiceAccountToken: needsToken(ensemble),
       enableServiceLinks: false,
       serviceAccountName: serviceAccountName(ensemble),
       terminationGracePeriodSeconds: podTemplate.terminationGracePeriodSeconds,
@@ -80,6 +82,13 @@ export function buildPodTemplate(ensemble: Ensemble, options: PodOptions): objec
       ],
     },
   };
+}
+
+/** Whether members get the keys for clients' tokens from the API server. */
+function needsToken({ spec }: Ensemble): boolean {
+  return Object.entries(spec.config).some(
+    ([key, value]) => key.includes("ensemble.jwt.") && value.startsWith(ACCOUNT_FOLDER),
+  );
 }
 
 /** Returns the restrictions of all processes in a pod. */
