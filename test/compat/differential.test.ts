@@ -32,7 +32,7 @@ await describeWithPeers(
     });
 
     test.each(SEEDS)(
-      "both give the same replies to the random operations of seed %i",
+      "both give the same replies to the random operations of seed %i (ClickHouse#115457)",
       async (seed) => {
         const { comparison } = pair;
         const difference = await comparison.run(randomOperations(seed, OPERATIONS));

@@ -1,16 +1,21 @@
 /**
  * What clients could get from ZooKeeper servers, and do not get here. Other files have the holes of
- * the admin server and the quorum: search the titles of tests for "CVE-".
+ * the admin server and the quorum: test/known-holes.test.ts lists them all.
  */
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { lookup } from "node:dns";
+import type { LookupFunction } from "node:net";
+import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { Perms } from "../../src/client/index.ts";
 import type { EnsembleClient } from "../../src/client/index.ts";
-import { ErrorCode, OpCode } from "../../src/wire/index.ts";
+import { ErrorCode, OpCode, Xid } from "../../src/wire/index.ts";
 import { askFourLetterWord } from "../compat/support/four-letter-word.ts";
 import { superUser } from "../compat/support/tree-dump.ts";
 import { connect } from "../support/strict-client.ts";
+import { CommandRun } from "./support/command-run.ts";
 import { RawClient } from "./support/raw-client.ts";
 import { TestEnsemble } from "./support/test-ensemble.ts";
+
+vi.mock(import("node:dns"), { spy: true });
 
 const PASSWORD = "correct-horse";
 const ownerOnly = [{ perms: Perms.all, id: { scheme: "auth", id: "" } }];
@@ -20,7 +25,12 @@ let owner: EnsembleClient;
 let stranger: EnsembleClient;
 
 beforeAll(async () => {
-  ensemble = await TestEnsemble.start(1, { ...superUser.config, "4lw.commands.whitelist": "srvr" });
+  ensemble = await TestEnsemble.start(1, {
+    ...superUser.config,
+    "4lw.commands.whitelist": "srvr",
+    "authProvider.1": "org.apache.zookeeper.server.auth.EnsembleAuthenticationProvider",
+    ensembleAuthName: "ours",
+  });
   const auth = [{ scheme: "digest", auth: `owner:${PASSWORD}` }];
   owner = await connect(ensemble.connectString(), { auth });
   stranger = await connect(ensemble.connectString());
@@ -56,7 +66,7 @@ test.each(["wchp", "wchc"])("CVE-2017-5637: %s needs to be allowed", async (word
   expect(answer).toContain("not in the whitelist");
 });
 
-test("a client cannot send the leader's own operation that deletes containers", async () => {
+test("a client cannot send the leader's own operation that deletes containers (opcode 20)", async () => {
   await owner.create("/private/box", "", {
     mode: "container",
     parents: "persistent",
@@ -69,6 +79,38 @@ test("a client cannot send the leader's own operation that deletes containers", 
   await client.destroy();
   expect(reply.err).toBe(ErrorCode.unimplemented);
   expect(await owner.exists("/private/box")).not.toBeNull();
+});
+
+test("CVE-2016-5017: the shell takes a command that is far longer than 1024 characters", async () => {
+  const data = "x".repeat(100_000);
+  const words = ["shell", "-s", ensemble.connectString(), "create", "/long", data];
+  expect(await new CommandRun(ensemble.member(1).folder, ...words).exit).toBe(0);
+  expect((await owner.exists("/long"))?.dataLength).toBe(data.length);
+});
+
+test("ZOOKEEPER-2184: the client does not stay with the first address of a name", async () => {
+  const outdated = ["127.0.0.2"];
+  const fake: LookupFunction = (_name, _options, answer) => {
+    const address = outdated.pop() ?? "127.0.0.1";
+    setImmediate(() => answer(null, [{ address, family: 4 }]));
+  };
+  const asked = vi.mocked<LookupFunction>(lookup).mockImplementation(fake);
+  await using client = await connect(`localhost:${ensemble.clientPort(1)}`);
+  expect(await client.exists("/")).not.toBeNull();
+  expect(asked.mock.calls.length).toBeGreaterThan(1);
+});
+
+test("ZOOKEEPER-5058: the name of an ensemble cannot forge a line of the log", async () => {
+  const name = '"}\r\n{"message":"Forged"}\n';
+  const { client } = await RawClient.open(ensemble.clientPort(1));
+  const reply = client.call(Xid.auth, OpCode.auth, (writer) => {
+    writer.writeInt(0);
+    writer.writeString("ensemble");
+    writer.writeString(name);
+  });
+  await expect(reply).rejects.toThrow("closed the connection");
+  await expect.poll(() => ensemble.log(1)).toContainEqual(expect.objectContaining({ name }));
+  expect(ensemble.log(1)).not.toContainEqual({ message: "Forged" });
 });
 
 test("CVE-2026-24308: the log has no secrets, of the configuration or of refused clients", async () => {

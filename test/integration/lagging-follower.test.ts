@@ -96,7 +96,7 @@ describe("A server that comes back", () => {
     expectNoErrors();
   });
 
-  test("drops the writes that only it had logged as leader", async () => {
+  test("drops the writes that only it had logged as leader (ZOOKEEPER-3023)", async () => {
     for (const goesOn of [false, true]) {
       const deposed = await ensemble.whenLed();
       const others = await ensemble.followers();

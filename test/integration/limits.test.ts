@@ -127,7 +127,7 @@ describe("A server", () => {
     }
   });
 
-  test("accepts a request of exactly the maximum size", async () => {
+  test("accepts a request of exactly the maximum size (ZOOKEEPER-3496)", async () => {
     const headerBytes = request(1, OpCode.setData, body.setData("/bystander", "")).length - 4;
     const data = "x".repeat(FRAME_BYTES_MAX - headerBytes);
     for (const id of both()) {
@@ -161,7 +161,7 @@ describe("A server", () => {
     }
   });
 
-  test("refuses unknown and internal operations, then closes the connection", async () => {
+  test("refuses unknown and internal operations, then closes the connection (ZOOKEEPER-2623)", async () => {
     for (const id of both()) {
       for (const type of [OpCode.deleteContainer, OpCode.createSession, OpCode.check, 99, -55]) {
         const client = await openAt(id);

@@ -39,7 +39,7 @@ describe("A server", () => {
     expect(warnings).toMatchObject([{ path: "/limited", used: "3", limit: "2", refused: true }]);
   });
 
-  test("refuses ephemeral nodes that would not fit in the txn that closes their session", async () => {
+  test("refuses ephemeral nodes that would not fit in the txn that closes their session (ZOOKEEPER-4306)", async () => {
     const [follower] = await ensemble.followers();
     const { client } = await RawClient.open(ensemble.clientPort(follower!));
     const name = "n".repeat(996 - 4);
@@ -65,7 +65,7 @@ describe("A server", () => {
     await ensemble.whenServing();
   });
 
-  test("closes a connection whose request is longer than another member accepts", async () => {
+  test("closes a connection whose request is longer than another member accepts (ZOOKEEPER-2101)", async () => {
     const leader = await ensemble.whenLed();
     const [asked = 0, narrow = 0] = await ensemble.followers();
     await ensemble.kill(narrow);

@@ -106,7 +106,7 @@ describe("With sslQuorum", LONG, () => {
     }
   });
 
-  test("only the certificate of a member gets an answer under its id", async () => {
+  test("only the certificate of a member gets an answer under its id (CVE-2018-8012, CVE-2026-24281)", async () => {
     const [first, second, absent] = (await TlsMember.layOut(3)) as Three;
     for (const one of [first, second]) await one.startWithTls("ensemble.ssl.quorum.guests=guest");
     const leader = await whenServing([first, second]);

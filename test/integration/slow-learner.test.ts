@@ -79,7 +79,7 @@ function synchronisation(servers: TestEnsemble, id: number) {
 
 describe("A snapshot over a slow link", () => {
   test(
-    "may take longer than initLimit, while writes continue",
+    "may take longer than initLimit, while writes continue (ZOOKEEPER-3531, 4858)",
     async () => {
       const servers = await TestEnsemble.start(3, { initLimit: 6, snapshotSizeFactor: -1 });
       ensemble = servers;
@@ -112,7 +112,7 @@ describe("A snapshot over a slow link", () => {
 
 describe("A frozen follower", () => {
   test(
-    "is dropped before it costs the leader much memory, and catches up later",
+    "is dropped before it costs the leader much memory, and catches up later (ZOOKEEPER-3575, 4074)",
     async () => {
       const config = { "ensemble.learnerQueueMaxInKb": 4096, syncLimit: 40 };
       const servers = await TestEnsemble.start(3, config);

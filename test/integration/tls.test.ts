@@ -4,7 +4,7 @@ import { connect } from "node:net";
 import { join } from "node:path";
 import { connect as connectTls } from "node:tls";
 import type { ConnectionOptions } from "node:tls";
-import { beforeEach, describe, expect, onTestFinished, test } from "vitest";
+import { beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { connect as connectClient } from "../../src/index.ts";
 import { systemClock } from "../../src/main/system-clock.ts";
 import { nullLogger } from "../../src/observe/index.ts";
@@ -19,6 +19,12 @@ import { TestAuthority, pkcs12Of } from "../support/certificates.ts";
 import type { Credentials } from "../support/certificates.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { RawClient, connectRequest } from "./support/raw-client.ts";
+
+// The PTR record of every address names alice.
+vi.mock(import("node:dns/promises"), async (original) => ({
+  ...(await original()),
+  reverse: async () => ["alice"],
+}));
 
 const authority = new TestAuthority();
 const stranger = new TestAuthority("Somebody else");
@@ -187,6 +193,19 @@ describe("secureClientPort", () => {
     expect(await isLetIn(port, here)).toBe(true);
     expect(await isLetIn(port, elsewhere)).toBe(false);
     expect(await isLetIn(port, alice)).toBe(false);
+  });
+
+  test("ZOOKEEPER-4958: ssl.authProvider does not turn the check of addresses off", async () => {
+    const settings = [secure, "ssl.clientHostnameVerification=true", "ssl.authProvider=x509"];
+    const { secure: port } = await start(settings);
+    expect([await isLetIn(port, here), await isLetIn(port, elsewhere)]).toEqual([true, false]);
+  });
+
+  test("CVE-2026-24281, ZOOKEEPER-4986: a name from a PTR record counts only if allowed", async () => {
+    const settings = [secure, "ssl.clientHostnameVerification=true"];
+    expect(await isLetIn((await start(settings)).secure, alice)).toBe(false);
+    settings.push("ssl.allowReverseDnsLookup=true");
+    expect(await isLetIn((await start(settings)).secure, alice)).toBe(true);
   });
 
   test("X509AuthenticationProvider.superUser gives a certificate's owner the super identity", async () => {

@@ -94,3 +94,13 @@ describe("DigestMd5Acceptor", () => {
     );
   });
 });
+
+test("ZOOKEEPER-4839: an unknown user cannot log in with the password of the last login", () => {
+  const users = new Map([["bob", "bobsecret"]]);
+  const kinds = ["bob", "mallory"].map((user) => {
+    const acceptor = new DigestMd5Acceptor(users, "once");
+    acceptor.step(Buffer.alloc(0));
+    return acceptor.step(respond("", { user, nonce: "once" }).response).kind;
+  });
+  expect(kinds).toEqual(["accepted", "failed"]);
+});

@@ -125,7 +125,7 @@ describe("recover() after a crash", () => {
     }
   }, 60_000);
 
-  test("finds a prefix of a padded log, however much of its end was not written", async () => {
+  test("finds a prefix of a padded log, however much of its end was not written (ClickHouse#112101)", async () => {
     const folder = memoryFolder();
     const file = path.join(folder, "log.1");
     const { log, ends } = logBytes(range(1n, 20n));
@@ -170,7 +170,7 @@ describe("recover() after a crash", () => {
     await expect(recoverFrom(folder)).rejects.toMatchObject({ code: "corrupt-log" });
   });
 
-  test("removes trailing log files without records", async () => {
+  test("removes trailing log files without records (ZOOKEEPER-2332)", async () => {
     const folder = await folderWith([range(1n, 3n)]);
     writeFileSync(fileIn(folder, "log.4"), encodeLogHeader());
     writeFileSync(fileIn(folder, "log.5"), "");
@@ -303,7 +303,7 @@ describe("recover() of damaged or missing snapshots", () => {
     });
   });
 
-  test("refuses a log without a snapshot, unless trustEmpty is set", async () => {
+  test("refuses a log without a snapshot, unless trustEmpty is set (ZOOKEEPER-2325, 3056)", async () => {
     const folder = await folderWith([range(1n, 3n)]);
     rmSync(fileIn(folder, "snapshot.0"));
     await expect(recoverFrom(folder)).rejects.toMatchObject({ code: "missing-snapshot" });

@@ -176,7 +176,7 @@ describe("append() and sync()", () => {
     expect((await recoverFrom(folder)).target.zxids).toEqual(range(1n, 6n));
   });
 
-  test("are refused before the storage is recovered and has a snapshot", async () => {
+  test("are refused before the storage is recovered and has a snapshot (ZOOKEEPER-3781)", async () => {
     const storage = await openStorage(temporaryFolder());
     expect(() => storage.append(1n, payloadOf(1n))).toThrow("Recover the storage");
     await storage.recover(new RememberingTarget(), 0);
@@ -384,7 +384,7 @@ describe("installSnapshot()", () => {
 });
 
 describe("purge()", () => {
-  test("keeps the newest snapshots, and the logs that the oldest of them needs", async () => {
+  test("keeps the newest snapshots, and the logs that the oldest of them needs (ZOOKEEPER-2574)", async () => {
     const folder = temporaryFolder();
     const storage = await freshStorage(folder, { snapRetainCount: 2 });
     for (const zxid of range(1n, 9n)) {
@@ -432,7 +432,7 @@ describe("purge()", () => {
     );
   });
 
-  test("removes nothing while there are too few complete snapshots", async () => {
+  test("removes nothing while there are too few complete snapshots (ZOOKEEPER-3231)", async () => {
     const folder = temporaryFolder();
     const storage = await freshStorage(folder, { snapRetainCount: 2 });
     await appendAll(storage, [1n]);

@@ -21,7 +21,7 @@ describe("crc32Update()", () => {
 });
 
 describe("crc32UpdateText()", () => {
-  test("checksums the UTF-8 form", () => {
+  test("checksums the UTF-8 form (ZOOKEEPER-4787)", () => {
     fc.assert(
       fc.property(fc.array(fc.constantFrom("a", "/", "é", "日", "😀")), (units) => {
         const text = units.join("");

@@ -186,7 +186,7 @@ describe("random requests", { timeout: 60_000 }, () => {
     );
   });
 
-  test("give the live tree when replayed over a snapshot that was written meanwhile", () => {
+  test("give the live tree when replayed over a snapshot that was written meanwhile (ZOOKEEPER-3127, 3145, 3306, 4846)", () => {
     fc.assert(
       fc.property(requests, requestsAndSteps, (before, during) => {
         const rig = populated();

@@ -39,7 +39,7 @@ describe("isValidPath()", () => {
     "/\uf8ff",
     "/\ufff0",
     "/\uffff",
-  ])("refuses %j", (path) => {
+  ])("refuses %j (ZOOKEEPER-4787)", (path) => {
     expect(isValidPath(path)).toBe(false);
     expect(pathProblem(path)).toMatch(/^it /);
   });

@@ -59,7 +59,7 @@ test("a server decides without a wait when all voters agree", () => {
   expect(peer.events).toEqual(["following not serving"]);
 });
 
-test("a vote from a later round moves a server to that round and discards earlier votes", () => {
+test("a vote from a later round moves a server to that round and discards earlier votes (ZOOKEEPER-2164)", () => {
   const peer = new ScriptedPeer();
   peer.vote(2, { leader: 2 });
   peer.vote(3, { leader: 3, round: 5 });
@@ -233,7 +233,7 @@ test("a serving leader or follower answers a looking server with the current lea
   expect(follower.vote(2, { leader: 3, state: PeerState.following }).votes).toEqual([]);
 });
 
-test("after its role ends, a server waits for its disk, then votes with the last zxid in its log", () => {
+test("after its role ends, a server waits for its disk, then votes with the last zxid in its log (ZOOKEEPER-4712)", () => {
   const peer = activeFollower(1);
   peer.propose(1, z(1, 1)).closed(1);
   // The proposal is on its way to the disk, so it is not yet known whether it counts.

@@ -42,7 +42,7 @@ test("handshake: a follower leaves a leader whose epoch is below its accepted ep
   expect(peer.closes).toEqual([1]);
 });
 
-test("order on disk: NEWLEADER is acknowledged after the synced transactions and currentEpoch", () => {
+test("order on disk: NEWLEADER is acknowledged after the synced transactions and currentEpoch (ZOOKEEPER-3911, 4643, 4646, 4785)", () => {
   const peer = synchronising().propose(1, z(1, 2)).receive(1, "commit", z(1, 2));
   peer.receive(1, "newLeader", z(2, 0));
   expect(peer.disk).toEqual(["append 0x100000002", "current-epoch 2"]);
@@ -51,13 +51,27 @@ test("order on disk: NEWLEADER is acknowledged after the synced transactions and
   expect(peer.persist(1).sent).toEqual(["ACK 0x200000000 on 1"]);
 });
 
-test("order on disk: uncommitted proposals before NEWLEADER are logged and acknowledged after it", () => {
+test("order on disk: uncommitted proposals before NEWLEADER are logged and acknowledged after it (ZOOKEEPER-4685)", () => {
   const peer = synchronising().propose(1, z(2, 1));
   expect(peer.disk).toEqual([]);
   peer.receive(1, "newLeader", z(2, 0));
   expect(peer.disk).toEqual(["current-epoch 2", "append 0x200000001"]);
   expect(peer.persist(1).sent).toEqual(["ACK 0x200000000 on 1"]);
   expect(peer.persist(1).sent).toEqual(["ACK 0x200000001 on 1"]);
+});
+
+test("ZOOKEEPER-4394: a COMMIT between NEWLEADER and UPTODATE finds its earlier proposal", () => {
+  const peer = synchronising().propose(1, z(2, 1)).receive(1, "newLeader", z(2, 0)).persist();
+  peer.receive(1, "commit", z(2, 1));
+  expect(peer.events).toEqual([]);
+  expect(peer.delivered).toEqual(["0x200000001"]);
+});
+
+test("ZOOKEEPER-2355: a follower does not claim the end of a DIFF that broke off", () => {
+  const peer = followerAt(2, { log: [z(1, 1)], currentEpoch: 1 }).persist();
+  peer.receive(1, "diff", z(1, 3)).propose(1, z(1, 2)).receive(1, "commit", z(1, 2));
+  peer.step((core) => core.linkClosed(1)).persist();
+  expect(peer.peer.lastZxid).toBe(z(1, 2));
 });
 
 test("order on disk: a synced transaction gets no acknowledgement of its own", () => {
@@ -76,7 +90,7 @@ test("order on disk: packets after TRUNC wait until the log is truncated", () =>
   expect(peer.disk).toEqual(["append 0x200000001", "current-epoch 3"]);
 });
 
-test("order on disk: packets after SNAP wait until the snapshot is installed", () => {
+test("order on disk: packets after SNAP wait until the snapshot is installed (ZOOKEEPER-3642)", () => {
   const peer = followerAt(3, { log: [z(1, 9)], currentEpoch: 1 }).persist();
   peer.receive(1, "snap", z(2, 5)).receive(1, "newLeader", z(3, 0));
   expect(peer.disk).toEqual(["install-snapshot 0x200000005"]);
@@ -85,7 +99,7 @@ test("order on disk: packets after SNAP wait until the snapshot is installed", (
 });
 
 // A ZooKeeper leader begins to forward proposals before it reads the snapshot's zxid from its tree.
-test("synchronisation: a follower skips proposals that the snapshot already contains", () => {
+test("synchronisation: a follower skips proposals that the snapshot already contains (Zab in TLA+)", () => {
   const peer = followerAt(3, { log: [z(1, 9)], currentEpoch: 1 }).persist();
   peer.receive(1, "snap", z(2, 5));
   for (const counter of [4, 5, 6]) {
@@ -203,7 +217,7 @@ test("a packet that does not belong to the current phase drops the link", () => 
   expect(activeFollower(1).receive(1, "followerInfo", 0n).closes).toEqual([1]);
 });
 
-test("uncommitted proposals in the log become part of the history when the role ends", () => {
+test("uncommitted proposals in the log become part of the history when the role ends (ZOOKEEPER-2678, 2845)", () => {
   const peer = activeFollower(1).propose(1, z(1, 1)).propose(1, z(1, 2)).persist();
   peer.receive(1, "commit", z(1, 1)).closed(1);
   expect(peer.delivered).toEqual(["0x100000002"]);

@@ -92,7 +92,7 @@ test("synchronisation: once a quorum accepts the epoch, a follower gets history 
   expect(peer.disk).toEqual(["current-epoch 2"]);
 });
 
-test("synchronisation: a leader serves once a quorum, itself included, has entered the epoch", () => {
+test("synchronisation: a leader serves once a quorum, itself included, has entered the epoch (ZOOKEEPER-3104)", () => {
   const peer = join(electedLeader(), 2, 1);
   peer.receive(2, "ack", z(1, 0));
   expect(peer.events).toEqual([]);
@@ -118,7 +118,7 @@ test("broadcast: a proposal is committed when a quorum has it on disk", () => {
   expect(peer.sent).toEqual(["COMMIT 0x100000001 on 2"]);
 });
 
-test("broadcast: the leader's own log counts only once it is durable", () => {
+test("broadcast: the leader's own log counts only once it is durable (etcd#14370)", () => {
   const peer = propose(activeLeader()).receive(2, "ack", z(1, 1));
   expect(peer.delivered).toEqual([]);
   expect(peer.persist().delivered).toEqual(["0x100000001"]);
@@ -147,7 +147,7 @@ test("broadcast: an observer is informed of commits and its acknowledgements do 
   expect(peer.sent).toEqual(["COMMIT 0x100000001 on 2", "INFORM 0x100000001 on 4"]);
 });
 
-test("a late follower gets outstanding proposals between the history and NEWLEADER", () => {
+test("a late follower gets outstanding proposals between the history and NEWLEADER (Zab in TLA+)", () => {
   const peer = propose(activeLeader(), 2).persist().receive(2, "ack", z(1, 1));
   join(peer, 4, 2, { zxid: 0n });
   expect(peer.sent).toEqual([
@@ -240,7 +240,7 @@ test("a new leader waits for voters that may be about to join", () => {
   expect(peer.wait(20).peer.role).toBe("looking");
 });
 
-test("epochWaitMs limits how long a leader waits for its epoch, not for synchronisation", () => {
+test("epochWaitMs limits how long a leader waits for its epoch, not for synchronisation (ZOOKEEPER-3109)", () => {
   const waiting = electedLeader({ epochWaitMs: 300 });
   expect(waiting.wait(290).peer.role).toBe("leading");
   expect(waiting.wait(30).peer.role).toBe("looking");

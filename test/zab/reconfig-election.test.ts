@@ -114,7 +114,7 @@ describe("a vote with a newer configuration", () => {
     expect(peer.vote(3, own).peer.role).toBe("leading");
   });
 
-  test("changes no configuration on a server that has a role or a fixed configuration", () => {
+  test("changes no configuration on a server that has a role or a fixed configuration (ZOOKEEPER-3829)", () => {
     const own = { leader: 1 };
     const peer = new ScriptedPeer({ config: first }).vote(2, own).vote(3, own);
     peer.vote(4, { leader: 4, config: newer });

@@ -208,7 +208,7 @@ describe("A learner that is behind the leader's memory", () => {
     // ZooKeeper sends a DIFF here (ZOOKEEPER-2846), but the leader cannot know what precedes the
     // tail.
     [
-      "its tail is of an epoch of its own",
+      "its tail is of an epoch of its own (ZOOKEEPER-2846, 4352)",
       { has: z(2, 9), position: z(1, 7), next: z(3, 1) },
       "SNAP 0x300000002 on 4",
     ],

@@ -43,7 +43,7 @@ test("a sync is answered one round trip later, without waiting for a heartbeat",
   expect(answerPing(peer, 2).syncs).toEqual(["a after 0"]);
 });
 
-test("a leader whose followers do not answer never answers a sync", () => {
+test("a leader whose followers do not answer never answers a sync (Jepsen)", () => {
   const peer = sync(activeLeader(), "a");
   while (peer.peer.role === "leading") expect(peer.wait(10).syncs).toEqual([]);
   expect(peer.events).toContain("looking not serving");
@@ -55,7 +55,7 @@ test("a leader that is the only voter answers a sync at once", () => {
   expect(sync(peer, "a").syncs).toEqual(["a after 0"]);
 });
 
-test("an answer to a PING from before a sync does not confirm that sync", () => {
+test("an answer to a PING from before a sync does not confirm that sync (etcd#20418)", () => {
   const peer = activeLeader().wait(100);
   expect(peer.sent).toEqual(["PING 0x100000000 on 2"]);
   sync(peer, "a");

@@ -29,7 +29,7 @@ describe("formatAuditRecord()", () => {
     );
   });
 
-  test("escapes control characters, so that no value can forge a field or a line", () => {
+  test("escapes control characters, so that no value can forge a field or a line (ZOOKEEPER-5058)", () => {
     const znode = "/a\tresult=success\r\n\u0085\u2028b";
     expect(formatAuditRecord({ operation: "delete", znode, result: "failure" })).toBe(
       "operation=delete\tznode=/a\\u0009result=success\\u000d\\u000a\\u0085\\u2028b\tresult=failure",

@@ -5,7 +5,7 @@
  */
 import { createServer } from "node:net";
 import type { AddressInfo, LookupFunction, Server, Socket } from "node:net";
-import { afterEach, test } from "vitest";
+import { afterEach, expect, test } from "vitest";
 import { nullLogger } from "../../../src/observe/index.ts";
 import { ElectionNetwork } from "../../../src/server/peers/election-network.ts";
 import { RateLimitedLog } from "../../../src/server/limits/index.ts";
@@ -44,19 +44,37 @@ async function listenAt(address: string, port = 0) {
   return { connected, close, port: (server.address() as AddressInfo).port };
 }
 
-test("QuorumLinks dials a leader at the address that its name resolves to now", async () => {
+function linksThatReport(closed: () => void): QuorumLinks {
   const ignore = (): void => undefined;
   const handlers = { accepted: ignore, opened: ignore, packet: ignore };
-  const { promise: failed, resolve } = Promise.withResolvers<undefined>();
-  const closed = (): void => {
-    resolve(undefined);
-  };
   const snapshot = (): never => {
     throw new Error("No snapshot is sent");
   };
   const options = { dataBytesMax: 1024, lookup, logger: nullLogger };
   const links = new QuorumLinks({ ...handlers, closed, snapshot, progress: ignore }, options);
   open.push({ close: () => links.closeAll() });
+  return links;
+}
+
+test("ZOOKEEPER-4736: a thousand failed dials leave no socket open", async () => {
+  const countSockets = (): number =>
+    process.getActiveResourcesInfo().filter((kind) => kind === "TCPSocketWrap").length;
+  const before = countSockets();
+  let failed = (): void => undefined;
+  const links = linksThatReport(() => failed());
+  const { port } = await listenAt("127.0.0.2");
+  addressNow = "127.0.0.3";
+  for (let link = 1; link < 2000; link += 2) {
+    links.dial(link, { host: "leader.test", port });
+    expect(countSockets()).toBeGreaterThan(0);
+    await new Promise<void>((resolve) => (failed = resolve));
+  }
+  await expect.poll(countSockets).toBeLessThanOrEqual(before);
+});
+
+test("QuorumLinks dials a leader at the address that its name resolves to now", async () => {
+  const { promise: failed, resolve } = Promise.withResolvers<undefined>();
+  const links = linksThatReport(() => resolve(undefined));
   const leader = await listenAt("127.0.0.2");
   addressNow = "127.0.0.3";
   links.dial(1, { host: "leader.test", port: leader.port });

@@ -17,7 +17,7 @@ test("next() combines the server id, the start time and a counter", () => {
   expect(unsigned(ids.next())).toBe(0x0301234567890002n);
 });
 
-test("next() returns no id of an earlier start again", () => {
+test("next() returns no id of an earlier start again (ZOOKEEPER-1622)", () => {
   const before = new SessionIds(3n, 1_000_000, free);
   const ids = new Set(Array.from({ length: 60_000 }, () => before.next()));
   const after = new SessionIds(3n, 1_000_001, free);

@@ -14,7 +14,7 @@ const cutsPerWorkload = 1700;
 const cutsWithKeys = 400;
 
 describe("A server whose power is cut", () => {
-  test.each(workloads)("keeps its promises: $name", async (workload) => {
+  test.each(workloads)("keeps its promises: $name (etcd#13766)", async (workload) => {
     const cuts = workload.shape.keys === undefined ? cutsPerWorkload : cutsWithKeys;
     const result = await cutPower({ workload, seed: 1, cuts });
     expect(result.cuts).toBeGreaterThanOrEqual(cuts);
