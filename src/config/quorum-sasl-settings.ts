@@ -73,12 +73,12 @@ export function readQuorumSasl(
   };
   const taken = STEPS.filter((key) => values.boolean(key));
   if (isOwnFile === true) refuseInEnsemble(values, taken);
+  for (const [index, key] of taken.entries()) {
+    if (key !== STEPS[index]) throw values.error(key, `${STEPS[index]!}=true as well`);
+  }
   if (!replicated) {
     for (const key of taken) warn(key, "has no effect on a server alone");
     return null;
-  }
-  for (const [index, key] of taken.entries()) {
-    if (key !== STEPS[index]) throw values.error(key, `${STEPS[index]!}=true as well`);
   }
   if (taken.length === 0) return null;
   const isRequired = taken.includes(SERVER_KEY);

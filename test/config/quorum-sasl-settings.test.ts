@@ -37,6 +37,10 @@ test.each([
   expect(() => parse(QUORUM + lines, jaas)).toThrow(message);
 });
 
+test("refuses a step without the earlier ones on a server alone too, as ZooKeeper does", () => {
+  expect(() => parse(`${ALONE}quorum.auth.serverRequireSasl=true`)).toThrow("enableSasl=true");
+});
+
 test("ignores the other keys without enableSasl, and all keys on a server alone", () => {
   const others = "quorum.auth.kerberos.servicePrincipal=@\nensemble.quorum.auth.guests=*";
   expect(parse(QUORUM + others).quorumSasl).toBeNull();
