@@ -45,12 +45,13 @@ export function readRevocationLists({ location, ...place }: FileSetting): Revoca
 }
 
 export function isListOf(list: RevocationList, authority: X509Certificate): boolean {
-  return list.issuer === identify(authority).subject;
+  return list.issuer === identify(authority)?.subject;
 }
 
+/** A certificate that cannot be compared with the list counts as revoked. */
 export function revokes(list: RevocationList, certificate: X509Certificate): boolean {
-  const { issuer, serial } = identify(certificate);
-  return list.issuer === issuer && list.serials.has(serial);
+  const known = identify(certificate);
+  return known === null || (list.issuer === known.issuer && list.serials.has(known.serial));
 }
 
 function parseList(pem: string, der: Buffer): RevocationList {
@@ -58,6 +59,7 @@ function parseList(pem: string, der: Buffer): RevocationList {
   const fields = signedFields(der);
   const [, issuer, entries] = fields.filter(({ type }) => type === Type.SEQUENCE);
   const [startsAtMs = 0, endsAtMs = Infinity] = fields.flatMap((field) => timeOf(field) ?? []);
+  if (Number.isNaN(startsAtMs) || Number.isNaN(endsAtMs)) throw new Error("a date is damaged");
   const hash = createHash("sha256").update(der).digest("hex").toUpperCase();
   return {
     pem,
@@ -69,9 +71,16 @@ function parseList(pem: string, der: Buffer): RevocationList {
   };
 }
 
-function identify({ raw }: X509Certificate): Record<"serial" | "issuer" | "subject", string> {
-  const [serial, , issuer, , subject] = signedFields(raw);
-  return { serial: encode(serial), issuer: encode(issuer), subject: encode(subject) };
+/** Returns null for damage in a field that OpenSSL takes without reading it. */
+function identify({
+  raw,
+}: X509Certificate): Record<"serial" | "issuer" | "subject", string> | null {
+  try {
+    const [serial, , issuer, , subject] = signedFields(raw);
+    return { serial: encode(serial), issuer: encode(issuer), subject: encode(subject) };
+  } catch {
+    return null;
+  }
 }
 
 /** Returns the signed fields of a list or a certificate, without the tagged, optional ones. */

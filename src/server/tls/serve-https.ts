@@ -28,6 +28,8 @@ export function serveHttps(server: Server, tls: ServerTls, use: "admin" | "metri
     const { takesPlain, handshakeTimeoutMs } = credentials.settings;
     detectTls(socket, handshakeTimeoutMs, (isTls) => {
       if (isTls || !takesPlain) {
+        // Otherwise a caller that hangs up in the handshake holds the socket until the timeout.
+        socket.allowHalfOpen = false;
         acceptor.accept(socket, credentials);
       } else {
         serve(socket);

@@ -66,7 +66,9 @@ function readStore(settings: StoreSettings): StoreContent {
   const magic = bytes.length < 4 ? 0 : bytes.readUInt32BE(0);
   const { name, read } = formatOf(bytes, magic);
   try {
-    return read(bytes, password);
+    const content = read(bytes, password);
+    for (const certificate of [...content.chain, ...content.trusted]) checkDates(certificate);
+    return content;
   } catch (error) {
     if (error instanceof NoStoreError) {
       const expected = `a store in PEM, JKS or PKCS12, not ${error.message}`;
@@ -76,6 +78,13 @@ function readStore(settings: StoreSettings): StoreContent {
     const passwordKey = `${key}.${passwordPath === null ? "password" : "passwordPath"}`;
     const expected = `${name} that opens with ${passwordKey} (${reason})`;
     throw storeError(settings, expected, { cause: error });
+  }
+}
+
+/** OpenSSL reads a certificate with damaged dates, and then fails every handshake with it. */
+function checkDates({ validFromDate, validToDate, serialNumber }: X509Certificate): void {
+  if (Number.isNaN(validFromDate.getTime()) || Number.isNaN(validToDate.getTime())) {
+    throw new NoStoreError(`one whose certificate ${serialNumber} has a damaged date`);
   }
 }
 
