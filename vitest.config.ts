@@ -23,6 +23,9 @@ const chosen = process.argv.flatMap((argument, index, all) => {
   return argument.startsWith("--project=") ? argument.slice("--project=".length) : [];
 });
 
+/** Searches the logs of the processes that a test file has started. */
+const setupFiles = ["test/support/secrets/setup.ts"];
+
 const reportDir = process.env["ENSEMBLE_REPORT_DIR"];
 
 /** A suite in its own folder of test/: slow by nature, so its tests get minutes, not seconds. */
@@ -48,7 +51,9 @@ function oneAtATime(name: string, order: number): TestProjectInlineConfiguration
     // Apache's servers compute digests of paths in the locale's encoding.
     LC_ALL: "C.UTF-8",
   };
-  return { test: { ...project.test, fileParallelism: false, testTimeout: MINUTE_MS, env } };
+  return {
+    test: { ...project.test, fileParallelism: false, testTimeout: MINUTE_MS, env, setupFiles },
+  };
 }
 
 const unit: TestProjectInlineConfiguration = {
@@ -74,10 +79,17 @@ const zookeeper: TestProjectInlineConfiguration = {
   test: { ...compat.test, name: "zookeeper", include: zookeeperFiles },
 };
 
+/** Tests with peers that are too slow for CI, or need an idle machine. */
+const securityFiles = ["test/compat/security/*.test.ts"];
+const security: TestProjectInlineConfiguration = {
+  test: { ...compat.test, name: "security", include: securityFiles },
+};
+
 /** All files share one cluster, which the set-up starts. */
 const cluster: TestProjectInlineConfiguration = {
   test: {
     ...oneAtATime("cluster", 5).test,
+    setupFiles: [...setupFiles, "test/cluster/support/watch-pod-logs.ts"],
     globalSetup: "test/cluster/support/global-setup.ts",
     testTimeout: 10 * MINUTE_MS,
   },
@@ -112,8 +124,11 @@ export default defineConfig({
       without(proofFiles, suite("sim", 1)),
       without(proofFiles, oneAtATime("integration", 2)),
       ...(chosen.includes("proof") ? [proof] : []),
-      ...(chosen.includes("compat") ? [without(zookeeperFiles, compat)] : []),
+      ...(chosen.includes("compat")
+        ? [without([...zookeeperFiles, ...securityFiles], compat)]
+        : []),
       ...(chosen.includes("zookeeper") ? [zookeeper] : []),
+      ...(chosen.includes("security") ? [security] : []),
       ...(chosen.includes("cluster") ? [cluster] : []),
     ],
     reporters: reportDir === undefined ? ["default"] : ["default", "json"],

@@ -13,6 +13,7 @@ import { fileURLToPath } from "node:url";
 import { afterEach, expect, test } from "vitest";
 import { findFreePorts } from "../compat/support/ports.ts";
 import { FakeApiServer } from "../operator/kube/support/fake-api-server.ts";
+import { logWatch } from "../support/secrets/log-watch.ts";
 import { eventually } from "./support/test-ensemble.ts";
 
 const entryPoint = fileURLToPath(new URL("../../src/main/ensemble.ts", import.meta.url));
@@ -51,6 +52,7 @@ function start(serverUrl: string, ...flags: readonly string[]): Started {
   });
   let log = "";
   child.stderr.on("data", (chunk: Buffer) => (log += chunk.toString("utf8")));
+  closers.push(() => logWatch?.addText("the operator's log", log));
   closers.push(() => void child.kill("SIGKILL"));
   return { process: child, log: () => log };
 }

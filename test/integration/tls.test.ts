@@ -18,6 +18,7 @@ import { WarningLogger } from "../storage/support/storage-world.ts";
 import { TestAuthority, pkcs12Of } from "../support/certificates.ts";
 import type { Credentials } from "../support/certificates.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
+import { watched } from "../support/secrets/log-watch.ts";
 import { RawClient, connectRequest } from "./support/raw-client.ts";
 
 // The PTR record of every address names alice.
@@ -63,7 +64,7 @@ async function start(
   ];
   writeFileSync(file, lines.join("\n"));
   const config = loadServerConfig(file);
-  const running = await startServer({ config, logger, clock: systemClock });
+  const running = await startServer({ config, logger: watched(logger), clock: systemClock });
   onTestFinished(() => running.stop());
   const mode = (): Promise<unknown> => askServerMode("127.0.0.1", running.clientPort);
   const modeWithTls = async (): Promise<unknown> => {
@@ -283,7 +284,7 @@ describe("secureClientPort", () => {
   });
 
   test("opens PKCS12 stores, also with the password in a file", async () => {
-    const password = "secret";
+    const password = "store-sesame";
     const files = {
       "keys.p12": pkcs12Of(server.key, [server.cert, authority.credentials.cert], password),
       "trust.p12": pkcs12Of(null, [authority.credentials.cert], password),

@@ -3,10 +3,14 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { onTestFinished } from "vitest";
+import { logWatch } from "./secrets/log-watch.ts";
 
 /** Creates the folder. Call it within a test. */
 export function temporaryFolder(): string {
   const folder = mkdtempSync(join(tmpdir(), "ensemble-test-"));
-  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
+  onTestFinished(() => {
+    logWatch?.addFolder(folder);
+    rmSync(folder, { recursive: true, force: true });
+  });
   return folder;
 }

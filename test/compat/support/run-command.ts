@@ -3,6 +3,7 @@
  * pip, a Python script, zkCli); `server-process.ts` starts servers.
  */
 import { execFile } from "node:child_process";
+import { logWatch, runsEnsemble } from "../../support/secrets/log-watch.ts";
 
 /** The output of a finished command, and its exit code. */
 export interface CommandResult {
@@ -50,6 +51,7 @@ export function runCommand(
         maxBuffer: OUTPUT_BYTES_MAX,
       },
       (error, stdout, stderr) => {
+        if (runsEnsemble(args)) logWatch?.addText(args.join(" "), stderr);
         const exitCode = error === null ? 0 : error.code;
         if (typeof exitCode === "number" && (exitCode === 0 || allowFailure)) {
           resolve({ stdout, stderr, exitCode });

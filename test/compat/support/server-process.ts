@@ -10,6 +10,7 @@ import { closeSync, openSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import path from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { logWatch, runsEnsemble } from "../../support/secrets/log-watch.ts";
 import { askServerMode } from "./four-letter-word.ts";
 import type { ServerMode } from "./four-letter-word.ts";
 
@@ -58,11 +59,14 @@ export async function startServerProcess(command: ServerCommand): Promise<Server
     stdio: ["ignore", log, log],
   });
   closeSync(log);
+  const watch = runsEnsemble(command.args) ? logWatch : undefined;
+  watch?.addFile(logPath);
   let ended = false;
   const exited = new Promise<string>((resolve) => {
     child.once("exit", (code, signal) => {
       ended = true;
       livePids.delete(child.pid ?? 0);
+      watch?.addFolder(command.folder);
       resolve(signal ?? `exit code ${code}`);
     });
   });

@@ -6,12 +6,13 @@
 import { spawn } from "node:child_process";
 import type { ChildProcessByStdio } from "node:child_process";
 import { closeSync, openSync } from "node:fs";
-import { mkdir, mkdtemp, readFile, rm } from "node:fs/promises";
+import { glob, mkdir, mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { createInterface } from "node:readline";
 import type { Readable, Writable } from "node:stream";
 import { fileURLToPath } from "node:url";
+import { logWatch } from "../../support/secrets/log-watch.ts";
 import { compileStandIns } from "./zookeeper-tests.ts";
 import type { TestClassPaths } from "./zookeeper-tests.ts";
 
@@ -27,6 +28,14 @@ export interface TestOutcome {
   readonly status: "passed" | "failed" | "skipped";
   /** Why it failed or was skipped, with a stack. */
   readonly message: string;
+}
+
+/** Things that only some classes need. */
+export interface TestExtras {
+  /** More entries of the class path. */
+  readonly jars: readonly string[];
+  /** More flags for the JVMs. */
+  readonly flags: readonly string[];
 }
 
 /** A run in progress. */
@@ -46,9 +55,12 @@ const JVM_FLAGS = ["-Xmx256m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"];
 const SUPER_DIGEST = "super:D/InIHSb7yEEbrWz8b9l71RjZJU=";
 
 /** Starts to run `classes`, in this order. */
-export async function startZooKeeperTests(classes: readonly TestClass[]): Promise<TestRun> {
+export async function startZooKeeperTests(
+  classes: readonly TestClass[],
+  extras: TestExtras = { jars: [], flags: [] },
+): Promise<TestRun> {
   const folder = await mkdtemp(path.join(tmpdir(), "zookeeper-tests-"));
-  const classPaths = await compileStandIns(folder);
+  const setup = { ...(await compileStandIns(folder)), ...extras };
   const queue = [...classes];
   const results = new Map(
     classes.map(({ name }) => [name, Promise.withResolvers<readonly TestOutcome[]>()]),
@@ -61,7 +73,7 @@ export async function startZooKeeperTests(classes: readonly TestClass[]): Promis
     for (let next = queue.shift(); next !== undefined; next = queue.shift()) {
       try {
         // A test may end its JVM; the next class gets another one.
-        const lane = lanes.get(number) ?? (await Lane.start(folder, number, classPaths));
+        const lane = lanes.get(number) ?? (await Lane.start(folder, number, setup));
         lanes.set(number, lane);
         results.get(next.name)?.resolve(await lane.run(next));
       } catch (error) {
@@ -80,6 +92,9 @@ export async function startZooKeeperTests(classes: readonly TestClass[]): Promis
       queue.length = 0;
       await Promise.all([...lanes.values()].map((lane) => lane.stop()));
       await Promise.all(work);
+      for await (const log of glob(`${folder}/lane-*/logs/*.log`)) {
+        logWatch?.addText(log, await readFile(log, "utf8"));
+      }
       await rm(folder, { recursive: true, force: true });
     },
   };
@@ -101,13 +116,17 @@ class Lane {
     jvm.stdin.on("error", () => undefined);
   }
 
-  static async start(runFolder: string, number: number, classPaths: TestClassPaths): Promise<Lane> {
+  static async start(
+    runFolder: string,
+    number: number,
+    setup: TestClassPaths & TestExtras,
+  ): Promise<Lane> {
     const folder = path.join(runFolder, `lane-${number}`);
     const logs = path.join(folder, "logs");
     await mkdir(logs, { recursive: true });
     const properties = {
       "build.test.dir": path.join(folder, "data"),
-      "ensemble.isolated": classPaths.isolated,
+      "ensemble.isolated": setup.isolated,
       "ensemble.log.level": "ERROR",
       "ensemble.logs": logs,
       "ensemble.main": SERVER_PROGRAM,
@@ -118,11 +137,12 @@ class Lane {
       "zookeeper.DigestAuthenticationProvider.superDigest": SUPER_DIGEST,
     };
     const flags = Object.entries(properties).map(([name, value]) => `-D${name}=${value}`);
+    const classPath = [setup.shared, ...setup.jars].join(path.delimiter);
     const logPath = path.join(folder, "runner.log");
     const log = openSync(logPath, "a");
     const jvm = spawn(
       JAVA,
-      [...JVM_FLAGS, ...flags, "-cp", classPaths.shared, "ensemble.tests.ClassByClass"],
+      [...JVM_FLAGS, ...flags, ...setup.flags, "-cp", classPath, "ensemble.tests.ClassByClass"],
       { stdio: ["pipe", "pipe", log] },
     );
     closeSync(log);

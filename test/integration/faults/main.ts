@@ -13,6 +13,7 @@ import { tmpdir } from "node:os";
 import path from "node:path";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
+import { startLogWatch } from "../../support/secrets/log-watch.ts";
 import { findContainment, runContained } from "./containment.ts";
 import { FaultRun, figuresOf } from "./fault-run.ts";
 import type { Outcome } from "./fault-run.ts";
@@ -48,11 +49,12 @@ async function main(): Promise<number> {
   console.log(`Seed ${seed}: ${serverCount} servers, ${network.description}`);
   const baseFolder = mkdtempSync(path.join(tmpdir(), "ensemble-faults-"));
   const options = { baseFolder, hasDisks: values.contained };
+  const logs = startLogWatch();
   const ensemble = await FaultyEnsemble.start(network, ids, options);
   const report = (line: string): void => console.log(line);
   const outcome = await new FaultRun(ensemble, { seed, durationMs, report }).run();
   await ensemble.stop();
-  return conclude(outcome, baseFolder);
+  return conclude({ ...outcome, problems: [...outcome.problems, ...logs.takeLeaks()] }, baseFolder);
 }
 
 function runAgain(containment: readonly string[], seed: number): Promise<number> {

@@ -6,8 +6,12 @@ import { spawn } from "node:child_process";
 import type { ChildProcess } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { onTestFinished } from "vitest";
+import { logWatch } from "../../support/secrets/log-watch.ts";
 
 const ENTRY = fileURLToPath(new URL("../../../src/main/ensemble.ts", import.meta.url));
+
+/** These commands log to standard output too. The others print data there, such as ACLs. */
+const SERVING = new Set(["up", "server", "member", "operator", "archive", "serve", "start"]);
 
 /** Flags of `ensemble up` for ports that happen to be free. */
 export const ANY_PORTS = ["--client-port-base", "0", "--peer-port-base", "0"];
@@ -37,6 +41,12 @@ export class CommandRun {
     this.child = spawn(process.execPath, [entry, ...args], {
       cwd: folder,
       stdio: ["ignore", "pipe", "pipe"],
+    });
+    let errors = "";
+    this.child.stderr?.on("data", (chunk: Buffer) => (errors += chunk.toString()));
+    this.child.once("close", () => {
+      const log = args.some((word) => SERVING.has(word)) ? this.output : errors;
+      logWatch?.addText(`ensemble ${args[0] ?? ""}`, log);
     });
     this.exit = new Promise((resolve) => this.child.once("close", resolve));
     for (const stream of [this.child.stdout, this.child.stderr]) {

@@ -9,6 +9,7 @@ import { loadServerConfig } from "../../../src/config/index.ts";
 import { startServer } from "../../../src/server/index.ts";
 import type { RunningServer } from "../../../src/server/start-server.ts";
 import { temporaryFolder } from "../../support/temporary-folder.ts";
+import { watched } from "../../support/secrets/log-watch.ts";
 
 /** Starts a server and returns its client port; the server stops at the end of the test. */
 export async function startLeader(settings: string, logger: Logger = nullLogger): Promise<number> {
@@ -39,7 +40,7 @@ ${settings}
   );
   const server = await startServer({
     config: loadServerConfig(file),
-    logger,
+    logger: watched(logger),
     clock: systemClock,
   });
   onTestFinished(() => server.stop());

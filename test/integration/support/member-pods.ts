@@ -28,7 +28,7 @@ const servingTimeoutMs = 40_000;
 export type Role = "participant" | "observer";
 
 /** The password with which the operator authenticates. */
-export const operatorPassword = "secret";
+export const operatorPassword = "operator-sesame";
 const description = {
   apiVersion: "ensemble.dev/v1",
   kind: "Ensemble",

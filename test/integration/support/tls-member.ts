@@ -14,6 +14,7 @@ import { TestAuthority } from "../../support/certificates.ts";
 import type { Credentials } from "../../support/certificates.ts";
 import { MountedSecret } from "../../support/mounted-secret.ts";
 import { temporaryFolder } from "../../support/temporary-folder.ts";
+import { watched } from "../../support/secrets/log-watch.ts";
 import { eventually } from "./test-ensemble.ts";
 
 export const authority = new TestAuthority();
@@ -93,7 +94,7 @@ export class TlsMember {
   async start(lines = ""): Promise<void> {
     this.set(lines);
     const config = loadServerConfig(this.layout.zooCfgPath);
-    const server = await startServer({ config, logger: this.#logger, clock: systemClock });
+    const server = await startServer({ config, logger: watched(this.#logger), clock: systemClock });
     this.#server = server;
     onTestFinished(() => server.stop());
   }
