@@ -28,6 +28,11 @@ const TOOLS = {
     hint: "MIT Kerberos (the krb5-kdc, krb5-admin-server and krb5-user packages)",
   },
   libkrb5: { probe: ["krb5-config", "--version"], hint: "krb5-config (the libkrb5-dev package)" },
+  cyrusSasl: {
+    probe: ["dpkg", "--status", "libsasl2-dev", "libsasl2-modules-gssapi-mit"],
+    hint: "Cyrus SASL (Debian's libsasl2-dev and libsasl2-modules-gssapi-mit packages)",
+  },
+  cmake: { probe: ["cmake", "--version"], hint: "cmake (the cmake, make and g++ packages)" },
   pythonHeaders: { probe: ["python3-config", "--includes"], hint: "the python3-dev package" },
   npm: { probe: ["npm", "--version"], hint: "npm" },
   go: { probe: ["go", "version"], hint: "go (version 1.19 or later)" },

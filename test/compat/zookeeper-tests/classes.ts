@@ -1,7 +1,7 @@
 /**
  * Lists ZooKeeper's test classes that run against Ensemble servers, and those that do not, with the
- * reasons. Every class of the jar is in exactly one of the two tables; a test checks that none is
- * missing. Names are relative to `org.apache.zookeeper`.
+ * reasons. Every class of the jar is in one of the two tables, or in `security-classes.ts`; a test
+ * checks that none is missing. Names are relative to `org.apache.zookeeper`.
  */
 
 /** A class that runs. */
@@ -254,7 +254,7 @@ export const EXCLUDED: readonly ExcludedClasses[] = [
   },
   {
     reason: "read files of ZooKeeper's sources, which are not in the jar",
-    names: ["test.BufferSizeTest", "test.InvalidSnapshotTest", "test.SSLAuthTest"],
+    names: ["test.BufferSizeTest", "test.InvalidSnapshotTest"],
   },
   {
     reason: "give the server a class of their own, and our server loads no Java classes",
@@ -269,13 +269,8 @@ export const EXCLUDED: readonly ExcludedClasses[] = [
     names: ["test.ClientSkipACLTest", "test.ObserverQuorumHammerTest"],
   },
   {
-    reason: "need Kerberos or TLS, and files of ZooKeeper's sources",
-    names: [
-      "test.ClientSSLTest",
-      "test.ReadOnlyModeWithSSLTest",
-      "test.SaslDigestAuthOverSSLTest",
-      "test.SaslKerberosAuthOverSSLTest",
-    ],
+    reason: "need TLS, and files of ZooKeeper's sources",
+    names: ["test.ClientSSLTest", "test.ReadOnlyModeWithSSLTest"],
   },
   {
     reason:

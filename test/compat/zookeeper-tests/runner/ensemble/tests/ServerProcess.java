@@ -78,10 +78,11 @@ public final class ServerProcess {
         return process.isAlive();
     }
 
-    /** Waits for its end, however long that takes. */
-    public void join() throws InterruptedException {
-        process.waitFor();
+    /** Waits for its end, however long that takes. Returns its exit code. */
+    public int join() throws InterruptedException {
+        int exitCode = process.waitFor();
         RUNNING.remove(this);
+        return exitCode;
     }
 
     /** SIGTERM, and SIGKILL when that does not help; returns when the process is gone. */

@@ -21,7 +21,7 @@ final class Configuration {
     private static final String JAAS_KEY = "java.security.auth.login.config";
     /** Properties that servers read under this very name. */
     private static final List<String> BARE =
-            List.of("jute.maxbuffer", JAAS_KEY, "readonlymode.enabled");
+            List.of("jute.maxbuffer", JAAS_KEY, "java.security.krb5.conf", "readonlymode.enabled");
     private final Map<String, Object> keys = new LinkedHashMap<>();
 
     /** What the test has set as system properties, as the server's command line takes it. */

@@ -1,0 +1,60 @@
+/**
+ * Builds ZooKeeper's C client with Cyrus SASL from Debian's source package, because Debian's own
+ * build has no SASL. APT gets lists of its own, so the machine's stay as they are.
+ */
+import { globSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
+import path from "node:path";
+import { installApacheZooKeeper } from "./apache-zookeeper.ts";
+import { installOnce } from "./cache.ts";
+import { requireTools } from "./missing-tools.ts";
+import { runCommand } from "./run-command.ts";
+
+const CLIENT = "zookeeper-client/zookeeper-client-c";
+const timeoutMs = 300_000;
+
+/** Returns the arguments with which gcc links a program to the client. @throws MissingToolError */
+export async function installSaslCClient(): Promise<string[]> {
+  requireTools("build the C client with SASL", ["gcc", "cmake", "cyrusSasl"]);
+  const folder = await installOnce("c-client-with-sasl", async (building) => {
+    await unpackSource(building);
+    await build(building);
+  });
+  return [
+    ...["include", "generated"].map((name) => `-I${path.join(folder, CLIENT, name)}`),
+    ...["-DTHREADED", "-DHAVE_CYRUS_SASL_H", `-L${path.join(folder, "build")}`],
+    ...["-lzookeeper", "-lhashtable", "-lsasl2", "-lm", "-pthread"],
+  ];
+}
+
+async function unpackSource(folder: string): Promise<void> {
+  const cwd = path.join(folder, "apt");
+  mkdirSync(path.join(cwd, "lists/partial"), { recursive: true });
+  const apt = (...args: string[]) => runCommand("apt-get", args, { cwd, timeoutMs });
+  const format = "deb-src $(REPO_URI) $(RELEASE) main";
+  const { stdout } = await apt("indextargets", "--format", format, "Origin: Debian");
+  if (stdout === "") throw new Error("APT has no lists of Debian: run apt-get update");
+  writeFileSync(path.join(cwd, "sources.list"), stdout);
+  const own = [
+    `Dir::Etc::SourceList=${cwd}/sources.list`,
+    "Dir::Etc::SourceParts=/dev/null",
+    `Dir::State::Lists=${cwd}/lists`,
+    `Dir::Cache=${cwd}`,
+  ].flatMap((option) => ["-o", option]);
+  await apt(...own, "update");
+  await apt(...own, "source", "--download-only", "zookeeper");
+  const archives = globSync(`${cwd}/*.orig.tar.{gz,xz}`);
+  await runCommand("tar", ["--strip-components=1", "-xf", ...archives], { cwd: folder });
+  rmSync(cwd, { recursive: true });
+}
+
+async function build(cwd: string): Promise<void> {
+  const { classPath } = await installApacheZooKeeper();
+  const generated = path.join(cwd, CLIENT, "generated");
+  mkdirSync(generated);
+  const records = path.join(cwd, "zookeeper-jute/src/main/resources/zookeeper.jute");
+  const compiler = "org.apache.jute.compiler.generated.Rcc";
+  await runCommand("java", ["-cp", classPath, compiler, "-l", "c", records], { cwd: generated });
+  const cmake = (...args: string[]) => runCommand("cmake", args, { cwd, timeoutMs });
+  await cmake("-S", CLIENT, "-B", "build", "-DWANT_CPPUNIT=OFF", "-DWITH_OPENSSL=OFF");
+  await cmake("--build", "build", "--target", "zookeeper");
+}
