@@ -11,16 +11,13 @@ import { sum } from "./numbers.ts";
 import { readMachineBusySeconds, readProcessUsage } from "./process-usage.ts";
 import type { ProcessUsage } from "./process-usage.ts";
 import { RawConnection } from "./raw-connection.ts";
-import type { ReplySink } from "./raw-connection.ts";
+import type { ConnectionOptions, ReplySink } from "./raw-connection.ts";
 import { NODE_EXISTS, encodeCreate, encodeSync, replyErrorCode, replyXid } from "./raw-frames.ts";
 import { ROOT_PATH, RequestSource, buildValue, nodePath, prepareFrames } from "./workload.ts";
 import type { WorkloadOptions } from "./workload.ts";
 
 /** One server's client address. */
-export interface Address {
-  readonly host: string;
-  readonly port: number;
-}
+export type Address = Pick<ConnectionOptions, "host" | "port" | "secureContext">;
 
 /** Options of a whole run. */
 export interface LoadOptions extends WorkloadOptions {

@@ -5,7 +5,9 @@
  * measurement uses a hot loop.
  */
 import { connect } from "node:net";
-import type { Socket } from "node:net";
+import type { Socket, TcpNetConnectOpts } from "node:net";
+import { connect as connectTls } from "node:tls";
+import type { SecureContext } from "node:tls";
 import {
   FrameSplitter,
   REPLY_HEADER_BYTES,
@@ -33,6 +35,8 @@ export interface ReplySink {
 export interface ConnectionOptions {
   readonly host: string;
   readonly port: number;
+  /** Makes the connection use TLS. */
+  readonly secureContext?: SecureContext;
   readonly sessionTimeoutMs: number;
   /** Limits the time for connecting and opening the session together. */
   readonly openTimeoutMs: number;
@@ -68,10 +72,10 @@ export class RawConnection {
       // ConnectResponse: protocolVersion, timeOut (0 when refused), sessionId, passwd.
       onOpen(chunk.readInt32BE(start + 4) > 0 ? undefined : new Error("Session refused"));
     };
-    this.#socket = connect({
+    const { secureContext } = options;
+    const target: TcpNetConnectOpts = {
       host: options.host,
       port: options.port,
-      noDelay: true,
       onread: {
         // One buffer for all reads, because the splitter copies what it needs afterwards.
         buffer: Buffer.allocUnsafe(READ_BUFFER_BYTES),
@@ -85,7 +89,10 @@ export class RawConnection {
           return true;
         },
       },
-    });
+    };
+    this.#socket =
+      secureContext === undefined ? connect(target) : connectTls({ ...target, secureContext });
+    this.#socket.setNoDelay();
     this.#socket.once("connect", () => {
       this.#socket.write(encodeConnect(options.sessionTimeoutMs));
     });

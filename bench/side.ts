@@ -24,6 +24,8 @@ export interface SideOptions {
   readonly baseFolder: string;
   /** Settings in addition to the usual ones. */
   readonly config?: ZooCfg;
+  /** Saves the build, if the package is built already. */
+  readonly built?: BuiltPackage;
   /** Node flags for Ensemble server `id`. ZooKeeper servers keep their stock flags. */
   readonly nodeFlagsOf?: (id: number) => readonly string[];
 }
@@ -45,7 +47,8 @@ export interface Side {
 /** Starts the servers of a side and waits until all serve. Stops them if one does not. */
 export async function startSide(options: SideOptions): Promise<Side> {
   const baseFolder = path.join(options.baseFolder, `${options.name}-${options.serverCount}`);
-  const built = options.name === SideName.apache ? undefined : await buildPackage();
+  const built =
+    options.name === SideName.apache ? undefined : (options.built ?? (await buildPackage()));
   const members = await layOutEnsemble(options.serverCount, {
     baseFolder,
     ...(options.config === undefined ? {} : { config: options.config }),
