@@ -1,0 +1,17 @@
+/**
+ * Asks the registry for known vulnerabilities of the packages that Ensemble ships with. The exit
+ * code is 1 if there are any, or if npm fails for another reason than the registry.
+ */
+import { spawnSync } from "node:child_process";
+import { judgeAudit } from "./judge-audit.ts";
+
+const args = ["audit", "--json", "--omit=dev", "--fetch-timeout=20000", "--fetch-retries=1"];
+const { stdout, error } = spawnSync("npm", args, {
+  encoding: "utf8",
+  stdio: ["ignore", "pipe", "inherit"],
+});
+if (error !== undefined) throw new Error("Cannot run npm audit", { cause: error });
+
+const { outcome, text } = judgeAudit(stdout);
+console.log(outcome === "passed" ? text : `\n!!! ${text}\n`);
+process.exitCode = outcome === "failed" ? 1 : 0;

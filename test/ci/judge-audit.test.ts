@@ -1,0 +1,10 @@
+import { expect, test } from "vitest";
+import { judgeAudit } from "../../.ci/judge-audit.ts";
+
+test.each(["", "null", "{}", "<html>", '{"error":{"code":"ENOLOCK"}}'])(
+  "an audit fails with the output %j",
+  (output) => {
+    const text = `Expected a report from npm audit, found '${output}'`;
+    expect(judgeAudit(output)).toEqual({ outcome: "failed", text });
+  },
+);

@@ -1,0 +1,40 @@
+/** The audit of a project with one dependency, with the real npm and a registry on loopback. */
+import { once } from "node:events";
+import { writeFileSync } from "node:fs";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { runCommand } from "../compat/support/run-command.ts";
+import { temporaryFolder } from "../support/temporary-folder.ts";
+
+const AUDIT = join(import.meta.dirname, "../../.ci/audit.ts");
+const project = { dependencies: { sieve: "1.0.0" } };
+const packages = { "": project, "node_modules/sieve": { version: "1.0.0" } };
+const advisory = { id: 1, title: "Leaks", url: "urn:1", severity: "low", vulnerable_versions: "*" };
+const sieve = { name: "sieve", versions: { "1.0.0": { name: "sieve", version: "1.0.0" } } };
+
+test.each([
+  { status: 200, answer: {}, exitCode: 0, text: "No known vulnerabilities" },
+  { status: 200, answer: { sieve: [advisory] }, exitCode: 1, text: "sieve (low): Leaks, urn:1" },
+  { status: 405, answer: {}, exitCode: 0, text: "!!! The dependency audit is SKIPPED" },
+])("the audit reports $text", async ({ status, answer, exitCode, text }) => {
+  await using registry = createServer(({ method }, response) => {
+    response.writeHead(status).end(JSON.stringify(method === "POST" ? answer : sieve));
+  }).listen(0, "127.0.0.1");
+  await once(registry, "listening");
+  const cwd = temporaryFolder();
+  writeFileSync(join(cwd, "package.json"), JSON.stringify(project));
+  writeFileSync(join(cwd, "package-lock.json"), JSON.stringify({ lockfileVersion: 3, packages }));
+  const settings = Object.entries({
+    npm_config_registry: `http://127.0.0.1:${(registry.address() as AddressInfo).port}`,
+    npm_config_noproxy: "127.0.0.1",
+    npm_config_cache: join(cwd, "cache"),
+    npm_config_update_notifier: "false",
+  });
+  // npm reads both spellings, and the machine may have set either.
+  const capitals = settings.map(([name, value]) => [name.toUpperCase(), value] as const);
+  const env = Object.fromEntries([...settings, ...capitals]);
+  const ran = await runCommand(process.execPath, [AUDIT], { cwd, env, allowFailure: true });
+  expect(ran).toMatchObject({ exitCode, stdout: expect.stringContaining(text) });
+});
