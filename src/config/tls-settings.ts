@@ -25,7 +25,7 @@ export function readTlsSettings(values: ConfigValues): TlsSettings | null {
 
 /** Reads the keys that the ports for clients and for servers have in common. @throws ConfigError */
 export function readPortTls(values: ConfigValues, prefix: "ssl" | "ssl.quorum"): TlsSettings {
-  return {
+  const settings: TlsSettings = {
     ...readStores(values, prefix, readClientAuth(values, prefix)),
     crlFile: readCrlFile(values, prefix),
     ...readVersions(values, prefix, values.text(`${prefix}.protocol`) ?? "TLSv1.3"),
@@ -33,6 +33,21 @@ export function readPortTls(values: ConfigValues, prefix: "ssl" | "ssl.quorum"):
     clientHostCheck: "nothing",
     handshakeTimeoutMs: values.integer(`${prefix}.handshakeDetectionTimeoutMillis`),
   };
+  return prefix === "ssl.quorum" ? fitVersionsToSuites(values, settings) : settings;
+}
+
+/**
+ * With a list that has no suite of TLS 1.3, ZooKeeper servers speak TLS 1.2 to each other. OpenSSL
+ * would ignore the list, and take its own suites of TLS 1.3.
+ */
+function fitVersionsToSuites(values: ConfigValues, settings: TlsSettings): TlsSettings {
+  const { ciphers, minVersion } = settings;
+  if (ciphers === null || ciphers.includes("TLS_")) return settings;
+  const key = "ssl.quorum.enabledProtocols";
+  if (minVersion === "TLSv1.3" && values.text(key) !== null) {
+    throw values.error("ssl.quorum.ciphersuites", `a suite of TLS 1.3, or TLSv1.2 in ${key}`);
+  }
+  return { ...settings, minVersion: "TLSv1.2", maxVersion: "TLSv1.2" };
 }
 
 /** @throws ConfigError when a store that is needed is not set. */
