@@ -17,6 +17,8 @@ export const SECURITY_CLASSES: readonly RunningClass[] = [
       testHostnameVerificationForInvalidMultiAddressServerConfig: SEVERAL_ADDRESSES,
       testCertificateRevocationList:
         "sets ssl.quorum.crl, which our server refuses: it reads lists from a file, and fetches none",
+      testHostnameVerificationWithInvalidIpAddressAndValidHostname:
+        "differs on purpose: it admits a server by the PTR record of its address (CVE-2026-24281)",
       testOCSP: "sets ssl.quorum.ocsp, which our server refuses",
     },
   },
