@@ -224,9 +224,8 @@ await describeWithPeers(
 
     test("kazoo authenticates with the right password, and is refused with a wrong one", async () => {
       const script = `
-import sys
+import queue, sys
 from kazoo.client import KazooClient
-from kazoo.exceptions import AuthFailedError, ConnectionLoss, SessionExpiredError
 from kazoo.security import make_acl
 def client(password):
     options = {"mechanism": "DIGEST-MD5", "username": "bob", "password": password}
@@ -237,16 +236,15 @@ zk.create("/kazoo", b"x", acl=[make_acl("sasl", "bob", all=True)])
 print(zk.get("/kazoo")[0], zk.get_acls("/kazoo")[0][0].id)
 zk.delete("/kazoo")
 zk.stop()
-try:
-    zk = client("wrong")
-    zk.start(timeout=15)
-    print(zk.get("/"))
-except (AuthFailedError, ConnectionLoss, SessionExpiredError):
-    print("refused")
+# The refusal may come before start() would return, or after it.
+zk, ends = client("wrong"), queue.Queue()
+zk.add_listener(lambda state: state == "LOST" and ends.put(zk.client_state))
+zk.start_async()
+print(ends.get(timeout=15))
 `;
       for (const kind of ["ensemble", "apache"]) {
         const { stdout } = await runKazoo(script, [`127.0.0.1:${ports.get(`plain ${kind}`)}`]);
-        expect(stdout, kind).toBe("b'x' Id(scheme='sasl', id='bob')\nrefused\n");
+        expect(stdout, kind).toBe("b'x' Id(scheme='sasl', id='bob')\nAUTH_FAILED\n");
       }
     });
   },

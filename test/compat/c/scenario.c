@@ -208,6 +208,8 @@ static void before_loss(zhandle_t *zh, zhandle_t *other) {
     session = zoo_client_id(zh)->client_id;
     CHECK(zoo_create(zh, "/c-e", "", 0, &ZOO_OPEN_ACL_UNSAFE, ZOO_EPHEMERAL, NULL, 0) == ZOK, "e");
     CHECK(zoo_create(other, "/c-w", "", 0, &ZOO_OPEN_ACL_UNSAFE, 0, NULL, 0) == ZOK, "w");
+    /* A write, because the server of this client may not have the node yet. */
+    CHECK(zoo_set(zh, "/c-w", "", 0, -1) == ZOK, "set of w");
     CHECK(zoo_wexists(other, "/c-e", watch, NULL, &stat) == ZOK, "watch for the end");
     CHECK(zoo_wexists(zh, "/c-late", watch, NULL, &stat) == ZNONODE, "watch for a beginning");
     CHECK(zoo_wget(zh, "/c-w", watch, NULL, NULL, &(int){0}, NULL) == ZOK, "watch for a change");

@@ -97,7 +97,7 @@ public final class CuratorRecipes {
             check(next != null, "the lease was never passed on");
             theirs.returnLease(next);
             mine.returnAll(leases);
-            check(theirs.getParticipantNodes().isEmpty(), "a lease is left");
+            until("no lease is left", () -> theirs.getParticipantNodes().isEmpty());
         };
     }
 

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"log"
+	"net"
 	"os"
 	"strconv"
 	"strings"
@@ -43,7 +44,10 @@ func connect(servers string) *zk.Conn {
 func insist(call func() error) error {
 	for end := time.Now().Add(limit); ; time.Sleep(20 * time.Millisecond) {
 		err := call()
-		lost := errors.Is(err, zk.ErrConnectionClosed) || errors.Is(err, zk.ErrNoServer)
+		// The client passes on the error of its socket if the loss comes while it sends.
+		var unsent *net.OpError
+		lost := errors.Is(err, zk.ErrConnectionClosed) || errors.Is(err, zk.ErrNoServer) ||
+			errors.As(err, &unsent)
 		if !lost || time.Now().After(end) {
 			return err
 		}

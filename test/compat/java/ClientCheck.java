@@ -1,3 +1,4 @@
+import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -6,6 +7,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantLock;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.KeeperException;
 import org.apache.zookeeper.Op;
@@ -15,6 +17,8 @@ import org.apache.zookeeper.Watcher.Event.EventType;
 import org.apache.zookeeper.Watcher.Event.KeeperState;
 import org.apache.zookeeper.ZooDefs.Ids;
 import org.apache.zookeeper.ZooKeeper;
+import org.apache.zookeeper.client.ConnectStringParser;
+import org.apache.zookeeper.client.StaticHostProvider;
 import org.apache.zookeeper.data.Stat;
 
 /**
@@ -103,7 +107,17 @@ public final class ClientCheck {
 
     private static void sessions(String servers, ZooKeeper zk) throws Exception {
         BlockingQueue<WatchedEvent> firstEvents = new LinkedBlockingQueue<>();
-        ZooKeeper first = connect(servers, firstEvents, 0, null);
+        // Keeps the first client from connecting again, which would take the session back.
+        ReentrantLock gate = new ReentrantLock();
+        StaticHostProvider hosts = new StaticHostProvider(
+                new ConnectStringParser(servers).getServerAddresses(), name -> {
+                    gate.lock();
+                    gate.unlock();
+                    return InetAddress.getAllByName(name);
+                });
+        ZooKeeper first = new ZooKeeper(servers, 10_000, firstEvents::add, false, hosts);
+        until(firstEvents, KeeperState.SyncConnected);
+        gate.lock();
         long id = first.getSessionId();
         first.create("/java/e", null, Ids.OPEN_ACL_UNSAFE, CreateMode.EPHEMERAL);
         ZooKeeper second =
@@ -111,6 +125,7 @@ public final class ClientCheck {
         check(second.getSessionId() == id, "session id");
         second.setData("/java/e", bytes("mine"), -1);
         second.close();
+        gate.unlock();
         zk.sync("/java/e", (rc, path, ctx) -> { }, null);
         check(zk.exists("/java/e", false) == null, "ephemeral node of a closed session");
         until(firstEvents, KeeperState.Expired);

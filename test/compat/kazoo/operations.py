@@ -247,6 +247,7 @@ def queues(hosts):
     locking = producer.LockingQueue("/queues/locking")
     locking.put(b"late", priority=200)
     locking.put(b"early", priority=1)
+    consumer.sync("/queues")
     mine = consumer.LockingQueue("/queues/locking")
     assert mine.get(timeout=LIMIT_S) == b"early"
     assert mine.consume() is True

@@ -47,6 +47,8 @@ def main(hosts):
 
     threading.Thread(target=wait_for_lock, daemon=True).start()
     versions = []
+    # The server of the waiter may not have the node yet.
+    until(lambda: waiter.exists("/resident/counter"), "the counter is there")
     waiter.DataWatch("/resident/counter", lambda _, stat: versions.append(stat.version))
     until(lambda: len(holder.Lock("/resident/lock").contenders()) == 2, "two contenders")
     stopping = threading.Event()

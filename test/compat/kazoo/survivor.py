@@ -22,7 +22,11 @@ while True:
         client.set("/beat", b"")
     except KazooException:
         continue
-    line = "alive %x %s" % (client.client_id[0], (cached[0] or b"").decode())
+    session = client.client_id
+    if session is None:
+        # The connection was lost right after the reply.
+        continue
+    line = "alive %x %s" % (session[0], (cached[0] or b"").decode())
     if line != last:
         print(line, flush=True)
     last = line
