@@ -11,6 +11,7 @@ import { eventually } from "../integration/support/test-ensemble.ts";
 import { connect } from "../support/strict-client.ts";
 import { installApacheZooKeeper } from "./support/apache-zookeeper.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
+import { untilSameDisks } from "./support/same-state.ts";
 import { ServerGroup } from "./support/server-group.ts";
 import type { ServerKind } from "./support/server-group.ts";
 
@@ -89,6 +90,7 @@ await describeWithPeers("Backups of Apache ZooKeeper", installers, () => {
     const { mzxid } = await client.setData("/app", "v2");
     await client.setData("/app", "v3");
     await client.close();
+    await untilSameDisks(group);
     await group.stop();
     const [first] = group.members;
     const restored = `${kind}-files`;

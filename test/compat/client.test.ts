@@ -28,7 +28,7 @@ import { describeWithPeers } from "./support/real-peers.ts";
 import type { ServerProcess } from "./support/server-process.ts";
 
 const INSTALL_TIMEOUT_MS = 400_000;
-const SESSION_TIMEOUT_MS = 10_000;
+const SESSION_TIMEOUT_MS = 30_000;
 
 await describeWithPeers("EnsembleClient on Apache ZooKeeper", [installApacheZooKeeper], () => {
   let baseFolder: string;

@@ -5,6 +5,7 @@
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
+import { removeUnfinishedSnapshot } from "./support/apache-snapshots.ts";
 import { installApacheZooKeeper } from "./support/apache-zookeeper.ts";
 import { busyTreeConfig, leaveSession, writeRound } from "./support/busy-tree.ts";
 import { RawSession } from "./support/raw-session.ts";
@@ -81,6 +82,7 @@ await describeWithPeers("One disk for Apache's server and ours", [installApacheZ
           expect(await dump(1), `turn ${turn}, ${kind}`).toEqual(expected);
         ({ tree: expected } = await write(turn + 1));
         await group.stop();
+        await removeUnfinishedSnapshot(group, 1);
         const snapshots = await filesOf(1, "snapshot.");
         const [newest] = snapshots.slice(-1);
         expect(newest).toMatch(new RegExp(`\\.${method}$`, "u"));

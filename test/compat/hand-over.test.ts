@@ -7,9 +7,10 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { connect } from "../support/strict-client.ts";
 import { askAdminJson, enableAdminServers } from "./support/admin-client.ts";
 import { installApacheZooKeeper } from "./support/apache-zookeeper.ts";
+import { expectSameTrees } from "./support/mixed-use.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
 import { ServerGroup } from "./support/server-group.ts";
-import { dumpTree, superUser } from "./support/tree-dump.ts";
+import { superUser } from "./support/tree-dump.ts";
 
 const APACHE = [1, 2];
 const OURS = 3;
@@ -38,6 +39,8 @@ await describeWithPeers("A leader of ours among Apache's", [installApacheZooKeep
   async function lead(): Promise<void> {
     const leader = await group.leader();
     if (leader === OURS) return;
+    // The highest id wins only among servers with the same history.
+    await expectSameTrees(group, group.ids);
     await group.stop([leader]);
     await group.untilServing(group.ids.filter((id) => id !== leader));
     await group.start("apache", [leader]);
@@ -46,8 +49,7 @@ await describeWithPeers("A leader of ours among Apache's", [installApacheZooKeep
 
   async function expectHealth(): Promise<void> {
     await group.untilServing(group.ids);
-    const trees = await Promise.all(group.ids.map((id) => dumpTree(group.addressOf(id))));
-    for (const tree of trees.slice(1)) expect(tree).toEqual(trees[0]);
+    await expectSameTrees(group, group.ids);
     for (const id of APACHE) {
       expect(await group.log("apache", id)).not.toMatch(/unknown packet|unexpected packet/iu);
     }
@@ -67,7 +69,9 @@ await describeWithPeers("A leader of ours among Apache's", [installApacheZooKeep
     })();
     await expect.poll(() => acknowledged.length, { timeout: 10_000 }).toBeGreaterThan(20);
     const answer = await transfer();
-    expect(answer).toMatchObject({ error: null, leader_id: 2 });
+    // ZooKeeper servers elect by themselves, and do not wait long for a slow one.
+    expect(answer).toMatchObject({ error: null, leader_id: expect.toBeOneOf(APACHE) });
+    expect(await group.leader()).toBe(answer["leader_id"]);
     const before = acknowledged.length;
     await expect.poll(() => acknowledged.length, { timeout: 20_000 }).toBeGreaterThan(before + 20);
     isOver = true;
@@ -82,7 +86,7 @@ await describeWithPeers("A leader of ours among Apache's", [installApacheZooKeep
   test("leaves the leadership to a ZooKeeper server when it stops", async () => {
     await lead();
     await group.stop([OURS]);
-    expect(await group.leader()).toBe(2);
+    expect(APACHE).toContain(await group.leader());
     await group.start("ensemble", [OURS]);
     await expectHealth();
   });

@@ -4,6 +4,7 @@
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
+import { removeUnfinishedSnapshot } from "./support/apache-snapshots.ts";
 import { installApacheZooKeeper } from "./support/apache-zookeeper.ts";
 import { busyTreeConfig, writeRound } from "./support/busy-tree.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
@@ -39,6 +40,7 @@ await describeWithPeers("inspect and ZooKeeper's tools", [installApacheZooKeeper
       await group.start(kind);
       await writeRound(group.addressOf(1), 1);
       await group.stop();
+      await removeUnfinishedSnapshot(group, 1);
       const folder = join(group.member(1).dataFolder, "version-2");
       const files = (await readdir(folder)).map((name) => join(folder, name));
       const byZxid = (left: string, right: string): number =>

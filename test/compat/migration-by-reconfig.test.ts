@@ -40,7 +40,7 @@ await describeWithPeers(
       for (const { id } of group.members) await writeConfig(group, id);
       await group.start("apache", OLD);
       page = await MigrationPage.open(group, OLD);
-      load = await Workload.start(group.connectString, "/load");
+      load = await Workload.start(group.connectString, "/load", { perBatch: 1 });
       resident = await Resident.start(group.connectString);
     });
 

@@ -13,7 +13,7 @@ import { MigrationPage } from "./support/migration-page.ts";
 import { expectSameTrees } from "./support/mixed-use.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
 import { Resident, untouched } from "./support/resident.ts";
-import { statesOnDisk } from "./support/same-state.ts";
+import { killAndCompareDisks } from "./support/same-state.ts";
 import { ServerGroup } from "./support/server-group.ts";
 import { superUser } from "./support/tree-dump.ts";
 
@@ -28,7 +28,7 @@ await describeWithPeers("Migration in place", [installApacheZooKeeper, installKa
     group = await ServerGroup.layOut(3, config);
     await group.start("apache");
     page = await MigrationPage.open(group);
-    load = await Workload.start(group.connectString, "/load");
+    load = await Workload.start(group.connectString, "/load", { perBatch: 1 });
     resident = await Resident.start(group.connectString);
   });
 
@@ -66,9 +66,7 @@ await describeWithPeers("Migration in place", [installApacheZooKeeper, installKa
   });
 
   test("all disks hold the same state, and no Ensemble server has logged an error", async () => {
-    await group.kill();
-    const [first, ...others] = await statesOnDisk(group, group.ids);
-    expect(others).toEqual(others.map(() => first));
+    await killAndCompareDisks(group);
     expect(await group.complaints(["ensemble"])).toEqual([]);
   });
 });

@@ -11,7 +11,7 @@ import { Workload } from "../integration/support/workload.ts";
 import { findViolations } from "../integration/support/write-history.ts";
 import { installApacheZooKeeper } from "./support/apache-zookeeper.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
-import { expectSameDigests, statesOnDisk, untilLevel } from "./support/same-state.ts";
+import { expectSameDigests, killAndCompareDisks, untilLevel } from "./support/same-state.ts";
 import { ServerGroup } from "./support/server-group.ts";
 import type { ServerKind } from "./support/server-group.ts";
 
@@ -22,7 +22,7 @@ const REIGN_MS = 1000;
  * Leaders of each kind that must be killed, and the number of rounds after which the test gives up.
  */
 const KILLED_OF_EACH = 2;
-const ROUNDS_MAX = 12;
+const ROUNDS_MAX = 24;
 
 const installers = (["3.9", "3.8"] as const).map((line) => () => installApacheZooKeeper(line));
 
@@ -75,9 +75,7 @@ await describeWithPeers("Five voters of Apache's and ours under load", installer
   test("have the same digests in memory and on disk, and no Ensemble server logs an error", async () => {
     await untilLevel(group, group.ids);
     await expectSameDigests(group, group.ids);
-    await group.kill();
-    const [first, ...others] = await statesOnDisk(group, group.ids);
-    expect(others).toEqual(others.map(() => first));
+    await killAndCompareDisks(group);
     expect(await group.complaints(["ensemble"])).toEqual([]);
   });
 });

@@ -3,7 +3,7 @@
  * role. The Ensemble server follows and leads, and each server fails and comes back. The tests of a
  * line share one ensemble and build on each other, in order.
  */
-import { readFile, readdir, rm } from "node:fs/promises";
+import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { EnsembleClient } from "../../src/client/index.ts";
@@ -11,10 +11,11 @@ import { JuteWriter, OpCode, openAcl, writeCreateRequest } from "../../src/wire/
 import { connect } from "../support/strict-client.ts";
 import { unusualWarnings } from "./support/apache-warnings.ts";
 import { installApacheZooKeeper } from "./support/apache-zookeeper.ts";
+import { hasLogged } from "./support/has-logged.ts";
 import { connectTo, moveSession, useAll } from "./support/mixed-use.ts";
 import { RawSession } from "./support/raw-session.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
-import { statesOnDisk, untilLevel } from "./support/same-state.ts";
+import { killAndCompareDisks, untilSameDisks } from "./support/same-state.ts";
 import { ServerGroup } from "./support/server-group.ts";
 import type { ServerKind } from "./support/server-group.ts";
 import { dumpTree, superUser } from "./support/tree-dump.ts";
@@ -26,6 +27,8 @@ const OURS = 3;
  * a snapshot.
  */
 const MANY = 700;
+/** For sessions that are left behind. Their expiry would be a transaction at an unknown moment. */
+const ENDLESS_MS = 3_600_000;
 
 for (const line of ["3.9", "3.8"] as const) {
   const install = (): Promise<unknown> => installApacheZooKeeper(line);
@@ -42,7 +45,7 @@ function playStory(apache: ServerKind): void {
     // With -1, a ZooKeeper leader sends its history in memory or else a snapshot, as an Ensemble
     // leader does.
     const config = { ...superUser.config, commitLogCount: 500, snapshotSizeFactor: -1 };
-    group = await ServerGroup.layOut(3, config);
+    group = await ServerGroup.layOut(3, { ...config, maxSessionTimeout: ENDLESS_MS });
   });
 
   afterAll(async () => {
@@ -68,28 +71,20 @@ function playStory(apache: ServerKind): void {
     const leader = await group.leader();
     expect(kindOf(leader)).toBe(kind);
     const others = group.ids.filter((id) => id !== leader);
-    const client = await RawSession.open({ port: group.member(leader).ports.client });
+    const port = group.member(leader).ports.client;
+    const client = await RawSession.open({ port, timeoutMs: ENDLESS_MS });
     // A server without the transaction that created the session could not win the election.
-    await untilLevel(group, group.ids);
+    await untilSameDisks(group);
     await group.pause(others);
     const node = { path: "/uncommitted", data: null, acl: openAcl, flags: 0, ttlMs: undefined };
     const body = new JuteWriter();
     writeCreateRequest(body, node);
     const reply = client.request(OpCode.create, body.takeCopy());
-    await expect.poll(() => hasLogged(leader, node.path), { timeout: 2000 }).toBe(true);
+    await expect.poll(() => hasLogged(group.member(leader), node.path)).toBe(true);
     await group.kill();
     expect(await reply).toBeNull();
     await Promise.all(others.map((id) => group.start(kindOf(id), [id])));
     return leader;
-  }
-
-  async function hasLogged(id: number, path: string): Promise<boolean> {
-    const folder = join(group.member(id).dataFolder, "version-2");
-    for (const file of await readdir(folder)) {
-      if (file.startsWith("log.") && (await readFile(join(folder, file))).includes(path))
-        return true;
-    }
-    return false;
   }
 
   async function expectCut(): Promise<void> {
@@ -136,6 +131,9 @@ function playStory(apache: ServerKind): void {
     const [one = 0] = APACHE;
     const client = await connectToId(one);
     await client.create("/missed", "few");
+    // In a diff, the first part of this multi has the type of an error and the record of a create.
+    const failing = client.transaction().create("/missed/never").delete("/nobody").commit();
+    await expect(failing).rejects.toMatchObject({ failedIndex: 1 });
     await client.close();
     await group.start("ensemble", [OURS]);
     await useMembers(group.ids);
@@ -146,14 +144,16 @@ function playStory(apache: ServerKind): void {
   });
 
   test("a session survives kill -9 of the ZooKeeper leader, and the Ensemble server leads next", async () => {
-    const client = await connect(group.connectString, { sessionTimeoutMs: 10_000 });
+    const client = await connect(group.connectString);
     await client.create("/held", "", { mode: "ephemeral" });
+    // The highest id wins only among servers with the same history.
+    await untilSameDisks(group);
     const leader = await group.leader();
     await group.kill([leader]);
     expect(await group.leader()).toBe(OURS);
     const left = group.ids.filter((id) => id !== leader);
     await group.untilServing(left);
-    await expect.poll(() => client.state, { timeout: 10_000 }).toBe("connected");
+    await expect.poll(() => client.state).toBe("connected");
     expect((await client.exists("/held"))?.ephemeralOwner).toBe(client.sessionId);
     await client.close();
     await useMembers(left);
@@ -168,11 +168,11 @@ function playStory(apache: ServerKind): void {
     await move(OURS, two);
     await move(one, two);
     const port = group.member(one).ports.client;
-    const silent = await RawSession.open({ port, timeoutMs: 1000 });
-    const busy = await connect(group.addressOf(two), { sessionTimeoutMs: 1000 });
+    const busy = await connect(group.addressOf(two), { sessionTimeoutMs: 3000 });
     await busy.create("/busy", "", { mode: "ephemeral" });
+    const silent = await RawSession.open({ port, timeoutMs: 3000 });
     // The session expires because neither its server nor the leader hears of it any more.
-    await expect.poll(() => silent.isClosed, { timeout: 10_000 }).toBe(true);
+    await expect.poll(() => silent.isClosed).toBe(true);
     expect((await busy.exists("/busy"))?.ephemeralOwner).toBe(busy.sessionId);
     await busy.close();
   });
@@ -222,10 +222,7 @@ function playStory(apache: ServerKind): void {
 
   test("all three servers have all their data after kill -9", async () => {
     const before = await dumpTree(group.addressOf(OURS));
-    await untilLevel(group, group.ids);
-    await group.kill();
-    const [ours, ...others] = await statesOnDisk(group, [OURS, ...APACHE]);
-    expect(others).toEqual(APACHE.map(() => ours));
+    await killAndCompareDisks(group);
     await Promise.all([group.start("ensemble", [OURS]), group.start(apache, APACHE)]);
     const after = await dumpTree(group.addressOf(OURS));
     expect(after).toEqual(before);

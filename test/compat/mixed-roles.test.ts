@@ -19,7 +19,7 @@ import { unusualWarnings } from "./support/apache-warnings.ts";
 import { installApacheZooKeeper } from "./support/apache-zookeeper.ts";
 import { connectTo, expectSameTrees, moveSession, useAll } from "./support/mixed-use.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
-import { statesOnDisk, untilLevel } from "./support/same-state.ts";
+import { killAndCompareDisks } from "./support/same-state.ts";
 import { ServerGroup } from "./support/server-group.ts";
 import type { ServerKind } from "./support/server-group.ts";
 import { busyTreeConfig, writeRound } from "./support/busy-tree.ts";
@@ -232,10 +232,7 @@ await describeWithPeers("Voters and observers of Apache 3.8, 3.9 and ours", inst
   });
 
   test("all disks hold the same state, with only transaction types that ZooKeeper knows", async () => {
-    await untilLevel(group, group.ids);
-    await group.kill();
-    const [first, ...others] = await statesOnDisk(group, group.ids);
-    expect(others).toEqual(others.map(() => first));
+    await killAndCompareDisks(group);
     const logs = await Promise.all(group.ids.map((id) => recordsOf(id)));
     const types = new Set<number>();
     const all = new Map<bigint, string>();

@@ -10,7 +10,7 @@ import { installApacheZooKeeper } from "./support/apache-zookeeper.ts";
 import { connectTo, expectSameTrees, useAll } from "./support/mixed-use.ts";
 import { RawSession } from "./support/raw-session.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
-import { statesOnDisk, untilLevel } from "./support/same-state.ts";
+import { killAndCompareDisks } from "./support/same-state.ts";
 import { ServerGroup } from "./support/server-group.ts";
 import { superUser } from "./support/tree-dump.ts";
 
@@ -111,10 +111,7 @@ await describeWithPeers("Settings that change what is replicated", [install], ()
     }
     await client.close();
     await expectSameTrees(group, group.ids);
-    await untilLevel(group, group.ids);
-    await group.kill();
-    const [ours, ...others] = await statesOnDisk(group, [OURS, ...APACHE]);
-    expect(others).toEqual(APACHE.map(() => ours));
+    await killAndCompareDisks(group);
     expect(await group.complaints()).toEqual([]);
   });
 
@@ -131,6 +128,6 @@ await describeWithPeers("Settings that change what is replicated", [install], ()
     // docs/migration.md describes this.
     expect((await client.exists("/ttl-in-doubt"))?.ephemeralOwner).toBeLessThan(0n);
     await client.close();
-    expect(await group.log("ensemble", OURS)).toMatch(/TTL node made.*"member":"0x1"/u);
+    await expect.poll(() => group.log("ensemble", OURS)).toMatch(/TTL node made.*"member":"0x1"/u);
   });
 });

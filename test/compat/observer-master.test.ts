@@ -11,7 +11,7 @@ import { busyTreeConfig } from "./support/busy-tree.ts";
 import { connectTo, expectSameTrees, moveSession, useAll } from "./support/mixed-use.ts";
 import { findFreePorts } from "./support/ports.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
-import { statesOnDisk, untilLevel } from "./support/same-state.ts";
+import { killAndCompareDisks } from "./support/same-state.ts";
 import { ServerGroup } from "./support/server-group.ts";
 import type { ServerKind } from "./support/server-group.ts";
 
@@ -157,10 +157,7 @@ await describeWithPeers("Observers at followers", install, () => {
     });
 
     test("all disks hold the same state, and no server has logged an unexpected error", async () => {
-      await untilLevel(group, group.ids);
-      await group.kill();
-      const [first, ...others] = await statesOnDisk(group, group.ids);
-      expect(others).toEqual(others.map(() => first));
+      await killAndCompareDisks(group);
       const complaints = await group.complaints();
       const isUsual = (line: string): boolean =>
         LEADER_TRIED.test(line) || SNAPSHOT_RACE.test(line);

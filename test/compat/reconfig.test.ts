@@ -167,6 +167,9 @@ async function runSteps(kind: ServerKind): Promise<Record<string, string>> {
     await eventually("it is named", async () =>
       (await readFile(zooCfgPath, "utf8")).includes(named),
     );
+    await eventually("the files of the change in progress are gone", async () =>
+      (await readdir(folder)).every((name) => !/\.(?:next|tmp)$/u.test(name)),
+    );
     answers["dynamic file"] = withNames(await readFile(dynamic, "utf8"), group.members);
     answers["static file"] = (await readFile(zooCfgPath, "utf8"))
       .split("\n")

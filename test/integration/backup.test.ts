@@ -143,9 +143,13 @@ test("two archivers that are killed at random leave one chain without a gap", as
   await writer.start(client, "/race");
   const base = follow("create", archive);
   expect(await base.exit).toBe(0);
+  const store = new FolderStore(archive);
+  const [name = ""] = readdirSync(archive);
+  // On a slow machine, more archivers are killed before they have written a segment.
+  const isShort = async () => (await openArchive(store, name)).segments.length <= 3;
   const random = seededRandom(2);
   const killOften = async (id: string): Promise<void> => {
-    for (let round = 0; round < 3; round++) {
+    for (let round = 0; round < 3 || (round < 12 && (await isShort())); round++) {
       const archiver = follow("archive", archive, id);
       await archiver.match(/^Archiving /mu);
       await sleep(randomInt(random, 500, 2000));
@@ -157,8 +161,6 @@ test("two archivers that are killed at random leave one chain without a gap", as
   await writer.stop();
   await client.close();
 
-  const store = new FolderStore(archive);
-  const [name = ""] = readdirSync(archive);
   const { bases, segments } = await openArchive(store, name);
   expect(bases).toHaveLength(1);
   let zxid = bases[0]!.exactFrom;

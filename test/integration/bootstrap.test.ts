@@ -92,7 +92,7 @@ describe("An ensemble with explicit bootstrap", () => {
     await write("/while-away", [2, 3]);
     await ensemble.startServer(1);
     await ensemble.whenServing();
-    expect(volumeOf(ensemble, 1)).toEqual(volumeOf(ensemble, 2));
+    await expect.poll(() => volumeOf(ensemble, 1)).toEqual(volumeOf(ensemble, 2));
     // Its vote counts again: it forms a quorum with one other server.
     await ensemble.kill(2);
     await ensemble.whenServing([1, 3]);
@@ -109,6 +109,7 @@ describe("An ensemble with explicit bootstrap", () => {
 
   test("refuses a disk whose identity differs from the leader's or from the configured one", async () => {
     ensemble = await TestEnsemble.start(3, explicit);
+    await expect.poll(() => volumeOf(ensemble, 1)).toMatchObject({ isIdSettled: true });
     await ensemble.kill(1);
     const foreign = { ...volumeOf(ensemble, 1), ensembleId: "another" };
     const { dataFolder, zooCfgPath } = ensemble.member(1);

@@ -7,6 +7,7 @@ import { readFileSync, readdirSync, statSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { askFourLetterWord } from "../compat/support/four-letter-word.ts";
+import { hasLogged } from "../compat/support/has-logged.ts";
 import { describeWithDiskFaults, diskFaults } from "../support/disk-faults.ts";
 import { connect } from "../support/strict-client.ts";
 import { TestEnsemble, eventually } from "./support/test-ensemble.ts";
@@ -87,6 +88,7 @@ describe("A damaged history", () => {
     const ensemble = await start(3);
     const before = await write(ensemble, "/before");
     const [hurt] = await ensemble.followers();
+    await expect.poll(() => hasLogged(ensemble.member(hurt!), before.at(-1)!)).toBe(true);
     await ensemble.kill(hurt!);
     const file = damageLog(ensemble, hurt!);
     await ensemble.startServer(hurt!);

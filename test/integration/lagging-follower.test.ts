@@ -5,7 +5,7 @@
  */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { OpCode } from "../../src/wire/index.ts";
-import { askFourLetterWord } from "../compat/support/four-letter-word.ts";
+import { hasLogged } from "../compat/support/has-logged.ts";
 import { connect } from "../support/strict-client.ts";
 import { RawClient, body, request } from "./support/raw-client.ts";
 import { TestEnsemble, eventually } from "./support/test-ensemble.ts";
@@ -23,6 +23,7 @@ describe("A server that comes back", () => {
       commitLogCount: COMMIT_LOG_COUNT,
       // Leaves the log files out: slow-learner.test.ts covers synchronisation from them.
       snapshotSizeFactor: -1,
+      preAllocSize: 1024,
     });
   });
 
@@ -109,7 +110,9 @@ describe("A server that comes back", () => {
           request(2, OpCode.create, body.create(`${lost}/below`)),
         ]),
       );
-      await eventually("the tail is logged", () => hasLogged(deposed, 2));
+      await eventually("the tail is logged", () =>
+        hasLogged(ensemble.member(deposed), `${lost}/below`),
+      );
       await ensemble.kill(deposed);
       expect(client.unreadCount).toBe(0);
       // Kills the followers too, so that they never read the proposals that wait in their sockets.
@@ -138,7 +141,9 @@ describe("A server that comes back", () => {
     const { client } = await RawClient.open(ensemble.clientPort(deposed));
     await ensemble.pause(...others);
     client.write(request(1, OpCode.create, body.create("/sent-out")));
-    await eventually("the proposal is logged", () => hasLogged(deposed, 1));
+    await eventually("the proposal is logged", () =>
+      hasLogged(ensemble.member(deposed), "/sent-out"),
+    );
     await ensemble.kill(deposed);
     for (const id of others) ensemble.resume(id);
     await ensemble.whenLed(others);
@@ -147,10 +152,4 @@ describe("A server that comes back", () => {
     await expectEqualTrees();
     expectNoErrors();
   });
-
-  /** Whether a leader without followers has `count` outstanding proposals. */
-  const hasLogged = async (id: number, count: number): Promise<boolean> => {
-    const answer = await askFourLetterWord("127.0.0.1", ensemble.clientPort(id), "mntr");
-    return answer.includes(`zk_outstanding_requests\t${count}\n`);
-  };
 });

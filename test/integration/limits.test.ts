@@ -104,7 +104,10 @@ describe("A server", () => {
     const silent = await RawClient.dial(ensemble.clientPort(leader));
     const half = await RawClient.dial(ensemble.clientPort(followers[0]!));
     half.write(int32(45).subarray(0, 3));
-    const idle = await openAt(leader);
+    // A session of ten seconds would expire at about the same moment.
+    const { client: idle } = await RawClient.open(ensemble.clientPort(leader), {
+      timeoutMs: 60_000,
+    });
     const startedAtMs = performance.now();
     await Promise.all([silent.closed, half.closed]);
     expect(performance.now() - startedAtMs).toBeGreaterThan(8000);

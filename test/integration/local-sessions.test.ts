@@ -98,8 +98,8 @@ describe("A local session", () => {
 
   test("expires when its client is silent for the timeout", async () => {
     for (const id of [leader, followers[0] ?? 0]) {
-      const { client, session } = await open(id, undefined, MIN_TIMEOUT_MS);
       const openedAtMs = performance.now();
+      const { client, session } = await open(id, undefined, MIN_TIMEOUT_MS);
       await client.closed;
       expect(performance.now() - openedAtMs).toBeGreaterThan(MIN_TIMEOUT_MS - 100);
       const late = await open(id, session);

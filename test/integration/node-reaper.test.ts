@@ -8,7 +8,7 @@ import {
   writeCreateRequest,
 } from "../../src/wire/index.ts";
 import type { JuteWriter } from "../../src/wire/index.ts";
-import { RawClient, body, childrenOf } from "./support/raw-client.ts";
+import { RawClient, body, childrenOf, request } from "./support/raw-client.ts";
 import { TestEnsemble, eventually } from "./support/test-ensemble.ts";
 
 const ttlMs = 400;
@@ -50,10 +50,12 @@ describe("The leader", () => {
   test("deletes a TTL node when its TTL has passed and it has no children", async () => {
     const flags = CreateMode.persistentWithTtl;
     const startedMs = performance.now();
-    await call(OpCode.createTTL, (writer) => {
+    const parent = request(++xid, OpCode.createTTL, (writer) => {
       writeCreateRequest(writer, { path: "/ttl", data: null, acl: openAcl, flags, ttlMs });
     });
-    expect(await call(OpCode.create, body.create("/ttl/child"))).toBe(ErrorCode.ok);
+    // Both at once, so that a slow disk cannot let the parent expire first.
+    client.write(Buffer.concat([parent, request(++xid, OpCode.create, body.create("/ttl/child"))]));
+    expect(await client.take(2)).toMatchObject([{ err: ErrorCode.ok }, { err: ErrorCode.ok }]);
     await eventually("its time has passed", () => performance.now() - startedMs > 2 * ttlMs);
     expect(await exists("/ttl")).toBe(true);
     await call(OpCode.delete, body.pathVersion("/ttl/child"));

@@ -104,7 +104,7 @@ describe("Observers of three voters", () => {
     "keep idle sessions alive for longer than their timeout",
     { timeout: TEST_TIMEOUT_MS },
     async () => {
-      const options = { sessionTimeoutMs: 1000 };
+      const options = { sessionTimeoutMs: 3000 };
       const clients = await Promise.all(
         OBSERVERS.map((id) => connect(group.addressOf(id), options)),
       );

@@ -256,7 +256,8 @@ test(
     await ensemble.kill(...leaving);
     await load.progress(20);
     const [last, ...others] = left;
-    await ensemble.reconfigure(left, { remove: others });
+    // Through the server that stays, which must know of the commit before the others die.
+    await ensemble.reconfigure([last!], { remove: others });
     await ensemble.kill(...others);
     left = [last!];
     await load.progress(20);

@@ -55,7 +55,7 @@ describe("ensemble recover", () => {
   });
 
   test("turns the survivor into an ensemble, which the others join with empty disks", async () => {
-    const client = await connect(ensemble.connectString());
+    const client = await connect(ensemble.connectString([1]));
     await client.create("/kept", "by all");
     await client.close();
     // Server 1 stops gracefully, because writes that only the other two have on disk would rightly

@@ -7,6 +7,7 @@ import { verifyFolders } from "../../src/storage/index.ts";
 import { TreeRecovery } from "../../src/tree/index.ts";
 import { nullLogger } from "../../src/observe/index.ts";
 import { formatHex, zxidEpoch } from "../../src/wire/index.ts";
+import { hasLogged } from "../compat/support/has-logged.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { connect } from "../support/strict-client.ts";
 import { CommandRun } from "./support/command-run.ts";
@@ -16,7 +17,7 @@ const PAIRS = 20;
 let ensemble: TestEnsemble;
 
 beforeAll(async () => {
-  ensemble = await TestEnsemble.start(3, { snapCount: 200 });
+  ensemble = await TestEnsemble.start(3, { snapCount: 200, preAllocSize: 64 });
 });
 
 afterAll(() => ensemble.dispose());
@@ -38,7 +39,10 @@ test("a server's own files lead to any moment since its oldest snapshot", async 
     if (left?.type !== "setData") throw new Error("no stat");
     history.push({ zxid: left.stat.mzxid, timeMs: left.stat.mtimeMs, value });
   }
+  await client.create("/the-end");
   await client.close();
+  // The other two servers may have acknowledged the last writes.
+  await expect.poll(() => hasLogged(ensemble.member(1), "/the-end")).toBe(true);
   await ensemble.kill(...ensemble.ids);
   const source = ensemble.member(1).dataFolder;
   const before = readdirSync(path.join(source, "version-2"));

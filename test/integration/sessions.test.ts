@@ -104,13 +104,13 @@ describe("A session", () => {
     const path = newPath();
     const watching = await RawClient.open(port(followers[1]!));
     const dying = await RawClient.open(port(followers[0]!), { timeoutMs: MIN_TIMEOUT_MS });
+    const lastRequestMs = performance.now();
     await createEphemeral(dying.client, path);
-    const diesAtMs = performance.now();
     await dying.client.destroy();
     await watching.client.call(1, OpCode.sync, body.path("/"));
     await watching.client.call(2, OpCode.exists, body.read(path, true));
     expect(eventOf(await watching.client.next())).toEqual({ type: EventType.nodeDeleted, path });
-    expect(performance.now() - diesAtMs).toBeGreaterThan(MIN_TIMEOUT_MS - 100);
+    expect(performance.now() - lastRequestMs).toBeGreaterThan(MIN_TIMEOUT_MS - 100);
     for (const id of ensemble.ids) {
       const late = await RawClient.open(port(id), again(dying.session));
       expect(late.session.sessionId).toBe(0n);
@@ -131,10 +131,10 @@ describe("A session", () => {
 
   test("stays alive by pings alone, through any server", async () => {
     const clients = await Promise.all(
-      ensemble.ids.map((id) => RawClient.open(port(id), { timeoutMs: MIN_TIMEOUT_MS })),
+      ensemble.ids.map((id) => RawClient.open(port(id), { timeoutMs: 4 * TICK_MS })),
     );
-    for (let n = 0; n < 8; n++) {
-      await sleep(MIN_TIMEOUT_MS / 3);
+    for (let n = 0; n < 32; n++) {
+      await sleep(TICK_MS / 4);
       for (const { client } of clients) await client.call(-2, OpCode.ping);
     }
     for (const { client } of clients) {

@@ -3,7 +3,7 @@
  * here, come when a server starts or loses connections. Any other warning may be about a packet,
  * record or vote that the server does not understand.
  */
-import { SNAPSHOT_DIGEST } from "./server-group.ts";
+import { isNoise } from "./server-group.ts";
 import type { ServerGroup } from "./server-group.ts";
 
 const ordinary: readonly RegExp[] = [
@@ -25,7 +25,7 @@ const ordinary: readonly RegExp[] = [
   /Unhandled scenario for peer sid: \d+ .* txnLogSyncEnabled=false/u,
   /maxCnxns is not configured, using default value 0/u,
   /(?:Too busy to snap, skipping|Message:Quota exceeded: )/u,
-  SNAPSHOT_DIGEST,
+  /fsync-ing the write ahead log in \S+ took \d+ms/u,
 ];
 
 /**
@@ -37,7 +37,7 @@ export async function unusualWarnings(group: ServerGroup): Promise<string[]> {
   for (const id of group.ids) {
     for (const kind of ["apache", "apache-3.8"] as const) {
       const lines = (await group.log(kind, id)).split("\n");
-      const warnings = lines.filter((line) => / WARN {2}/u.test(line));
+      const warnings = lines.filter((line, at) => / WARN {2}/u.test(line) && !isNoise(lines, at));
       found.push(...warnings.filter((line) => !ordinary.some((known) => known.test(line))));
     }
   }

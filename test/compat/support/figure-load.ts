@@ -8,14 +8,18 @@ import { OpCode } from "../../../src/wire/index.ts";
 import type { JuteWriter } from "../../../src/wire/index.ts";
 import { RawClient, body, connectRequest, request } from "../../integration/support/raw-client.ts";
 
+/** The clients send no pings, and their sessions must last until the figures are read. */
+const lasting = { timeoutMs: 300_000 };
+
 /** Server settings that let the load reach the limits. */
 export const limits = {
+  maxSessionTimeout: lasting.timeoutMs,
   maxClientCnxns: 6,
   largeRequestThreshold: 5000,
   largeRequestMaxBytes: 5000,
 } as const;
 
-/** Number of sessions that each load leaves behind without a client, for ten seconds. */
+/** Number of sessions that each load leaves behind without a client. */
 export const strandedCount = 2;
 
 /** The ports of a server under load. */
@@ -74,11 +78,11 @@ async function untilClosed(dialled: Promise<RawClient>): Promise<void> {
 }
 
 async function openAt(port: number): Promise<RawClient> {
-  return (await RawClient.open(port)).client;
+  return (await RawClient.open(port, lasting)).client;
 }
 
 async function begin(client: RawClient): Promise<void> {
-  client.write(connectRequest());
+  client.write(connectRequest(lasting));
   await client.connectResponse();
 }
 

@@ -5,6 +5,8 @@
 import { connect } from "node:net";
 
 const ANSWER_BYTES_MAX = 1024 * 1024;
+/** Short, because callers ask again, and the server may be frozen. */
+const MODE_TIMEOUT_MS = 2000;
 
 /**
  * Sends `word` to `host:port` and returns the whole answer.
@@ -14,7 +16,7 @@ export function askFourLetterWord(
   host: string,
   port: number,
   word: string,
-  timeoutMs = 2_000,
+  timeoutMs = 15_000,
 ): Promise<string> {
   return new Promise((resolve, reject) => {
     const chunks: Buffer[] = [];
@@ -48,7 +50,7 @@ export type ServerMode = "standalone" | "leader" | "follower" | "observer" | "re
 export async function askServerMode(host: string, port: number): Promise<ServerMode | undefined> {
   let answer: string;
   try {
-    answer = await askFourLetterWord(host, port, "srvr");
+    answer = await askFourLetterWord(host, port, "srvr", MODE_TIMEOUT_MS);
   } catch {
     // An unreachable server is ordinary here: it is starting, electing, or dead.
     return undefined;

@@ -11,12 +11,9 @@ import { expectSameDigests, untilLevel } from "./same-state.ts";
 import type { ServerGroup } from "./server-group.ts";
 import { dumpTree } from "./tree-dump.ts";
 
-const SESSION_TIMEOUT_MS = 10_000;
-
 /** Connects a client to one member alone. */
 export function connectTo(group: ServerGroup, id: number): Promise<EnsembleClient> {
-  const options = { sessionTimeoutMs: SESSION_TIMEOUT_MS };
-  return connect(group.addressOf(id), options);
+  return connect(group.addressOf(id));
 }
 
 /**
@@ -31,11 +28,12 @@ export async function useAll(
 ): Promise<void> {
   const clients = await Promise.all(ids.map((id) => connectTo(group, id)));
   const [first] = clients;
+  const settle = (): Promise<void> => waitForZooKeeperLeader(group, ids);
   await first?.create(root);
-  await waitForZooKeeperLeader(group, ids);
-  for (const client of clients) await useOne(client, clients, root);
+  await settle();
+  for (const client of clients) await useOne(client, clients, root, settle);
   for (const client of clients.slice(1)) await client.close();
-  await waitForZooKeeperLeader(group, ids);
+  await settle();
   await first?.sync("/");
   const { children } = (await first?.getChildren(root)) ?? {};
   // Only the ephemeral node of the session that is still open is left.
@@ -53,6 +51,7 @@ async function useOne(
   client: EnsembleClient,
   all: readonly EnsembleClient[],
   root: string,
+  settle: () => Promise<void>,
 ): Promise<void> {
   const mine = `${root}/${client.sessionId.toString(16)}`;
   const events: string[] = [];
@@ -65,6 +64,7 @@ async function useOne(
     }),
   );
   await writeAll(client, mine, root);
+  await settle();
   await expect.poll(() => events.length).toBe(all.length);
   await Promise.all(
     all.map(async (other) => {

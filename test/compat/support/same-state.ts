@@ -45,11 +45,28 @@ export async function expectSameDigests(group: ServerGroup, ids: readonly number
 }
 
 /**
- * Returns the state in the files of members that are down: "lastZxid, nodes, sessions, digest"
+ * Waits until the files of all members hold the same. A server may apply a transaction before it
+ * has logged it, if a quorum of others has. Nobody may write to the ensemble.
+ */
+export async function untilSameDisks(group: ServerGroup): Promise<void> {
+  const distinct = async () => [...new Set(await statesOnDisk(group, group.ids))];
+  await expect.poll(distinct, { timeout: 60_000 }).toEqual([expect.any(String)]);
+}
+
+/** Kills all members when they have logged everything, and checks what they leave behind. */
+export async function killAndCompareDisks(group: ServerGroup): Promise<void> {
+  await untilSameDisks(group);
+  await group.kill();
+  const [first, ...others] = await statesOnDisk(group, group.ids);
+  expect(others).toEqual(others.map(() => first));
+}
+
+/**
+ * Returns the state in the files of members: "lastZxid, nodes, sessions, digest"
  * each. Fails when a file is damaged, or when a tree does not have the digest that its transactions
  * carry.
  */
-export async function statesOnDisk(group: ServerGroup, ids: readonly number[]): Promise<string[]> {
+async function statesOnDisk(group: ServerGroup, ids: readonly number[]): Promise<string[]> {
   return Promise.all(
     ids.map(async (id) => {
       const lines = await inspect("verify", group.member(id).dataFolder);

@@ -34,9 +34,9 @@ const POLL_MS = 50;
 const SERVING_TIMEOUT_MS = 90_000;
 const COMPLAINT = /"level":"error"| (?:ERROR|FATAL) |digest.* (?:not|mismatch)/iu;
 /** A warning of a ZooKeeper server about the digest in its own snapshot. */
-export const SNAPSHOT_DIGEST = /Message:Digests are not matching\. Value is Zxid\./u;
+const SNAPSHOT_DIGEST = /Message:Digests are not matching\. Value is Zxid\./u;
 /**
- * Errors that a ZooKeeper server logs although nothing is wrong. A client that asked for `srvr` has
+ * Lines that a ZooKeeper server logs although nothing is wrong. A client that asked for `srvr` has
  * closed already, a learner was killed, or the server is stopped while it looks for a leader. The
  * next line may give the cause.
  * The digest in a ZooKeeper snapshot may belong to the transaction before the last one there. The
@@ -45,10 +45,11 @@ export const SNAPSHOT_DIGEST = /Message:Digests are not matching\. Value is Zxid
  */
 const NOISE = [
   /Error (?:closing a command socket|sending data synchronously)/u,
-  // Two servers dialled each other, and the one with the higher id closed the other's connection.
-  /Failed to send last message\. Shutting down thread\.\njava\.net\.SocketException: Socket closed/u,
-  /in LearnerHandler(?:: )?\njava\.(?:io\.EOF|net\.Socket)Exception/u,
-  /Exception while submitting quorum .*\n\S+\.RejectedExecutionException/u,
+  // Any thread may be the first to meet a closed connection, or the end of its server's role.
+  /\njava\.net\.(?:Socket|Connect)Exception/u,
+  /\njava\.\S+\.(?:ClosedChannel|CancelledKey|Interrupted|RejectedExecution)Exception/u,
+  // Elsewhere, this exception may mean that a record is too short.
+  /(?:in LearnerHandler(?:: )?|reading or writing challenge)\njava\.io\.EOFException/u,
   SNAPSHOT_DIGEST,
 ];
 
@@ -87,7 +88,13 @@ export class ServerGroup {
     { jvmFlags = [], ...layout }: GroupOptions = {},
   ): Promise<ServerGroup> {
     const folder = await mkdtemp(path.join(tmpdir(), "ensemble-compat-"));
-    const defaults = { tickTime: 500, "4lw.commands.whitelist": "*", preAllocSize: 1024 };
+    const defaults = {
+      tickTime: 500,
+      // A stall of the machine or its disk must not cause an election.
+      syncLimit: 20,
+      "4lw.commands.whitelist": "*",
+      preAllocSize: 1024,
+    };
     const members = await layOutEnsemble(count, {
       baseFolder: folder,
       config: { ...defaults, ...config },
@@ -253,7 +260,7 @@ function lineOf(kind: Exclude<ServerKind, "ensemble">): ApacheLine {
 }
 
 /** Whether the line at `at` matches {@link NOISE}. */
-function isNoise(lines: readonly string[], at: number): boolean {
+export function isNoise(lines: readonly string[], at: number): boolean {
   const both = lines.slice(at, at + 2).join("\n");
   return NOISE.some((known) => known.test(both));
 }

@@ -30,6 +30,8 @@ export class CommandRun {
   readonly child: ChildProcess;
   readonly exit: Promise<number | null>;
   output = "";
+  /** Later than the exit of the process, whose last output may still be in the pipes. */
+  #hasEnded = false;
   #listen: () => void = () => undefined;
 
   /** @param place The folder to run in; `entry` replaces the program of this clone's sources. */
@@ -55,7 +57,10 @@ export class CommandRun {
         this.#listen();
       });
     }
-    void this.exit.then(() => this.#listen());
+    void this.exit.then(() => {
+      this.#hasEnded = true;
+      this.#listen();
+    });
     onTestFinished(async () => {
       this.child.kill("SIGTERM");
       await this.exit;
@@ -71,7 +76,7 @@ export class CommandRun {
     for (;;) {
       const found = pattern.exec(this.output.slice(from));
       if (found !== null) return found;
-      if (this.child.exitCode !== null) throw new Error(`Ended without a match: ${this.output}`);
+      if (this.#hasEnded) throw new Error(`Ended without a match: ${this.output}`);
       await new Promise<void>((resolve) => (this.#listen = resolve));
     }
   }

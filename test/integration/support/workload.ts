@@ -2,11 +2,11 @@
  * Several writers that work at the same time below one root, while a test does what it likes to the
  * servers. Each writer has its own session, on a server that its client chooses.
  */
-import type { ClientOptions } from "../../../src/client/index.ts";
 import { connect } from "../../support/strict-client.ts";
 import { eventually } from "./test-ensemble.ts";
 import type { WriteRecord } from "./write-history.ts";
 import { Writer, makeNode } from "./writer.ts";
+import type { WriterOptions } from "./writer.ts";
 
 const WRITERS = 4;
 const PROGRESS_TIMEOUT_MS = 30_000;
@@ -26,7 +26,7 @@ export class Workload {
   static async start(
     connectString: string,
     root: string,
-    options: ClientOptions = {},
+    options: WriterOptions = {},
   ): Promise<Workload> {
     const admin = await connect(connectString, options);
     await makeNode(admin, root);

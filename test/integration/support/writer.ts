@@ -10,8 +10,11 @@ import { connect } from "../../support/strict-client.ts";
 import { multiCounter, multiPartner } from "./write-history.ts";
 import type { WriteRecord } from "./write-history.ts";
 
-/** Number of writes of each kind in a batch. */
-const perBatch = 3;
+export interface WriterOptions extends ClientOptions {
+  /** Writes of each kind in a batch. Fewer keep the tree of a long run small. @default 3 */
+  readonly perBatch?: number;
+}
+
 /**
  * Milliseconds between batches, so that the history does not grow with the speed of the machine.
  */
@@ -38,14 +41,16 @@ export class Writer {
   readonly #home: string;
   /** The parent of the sequential nodes of all writers. */
   readonly #queue: string;
+  readonly #perBatch: number;
   /** Version of the node that is set with version checks; unknown after a lost reply. */
   #version: number | undefined = 0;
   #isStopping = false;
 
-  private constructor(client: EnsembleClient, home: string, queue: string) {
+  private constructor(client: EnsembleClient, home: string, queue: string, perBatch: number) {
     this.#client = client;
     this.#home = home;
     this.#queue = queue;
+    this.#perBatch = perBatch;
   }
 
   /** Opens a session and makes the writer's own nodes; `queue` must exist. */
@@ -53,7 +58,7 @@ export class Writer {
     connectString: string,
     home: string,
     queue: string,
-    options: ClientOptions = {},
+    { perBatch = 3, ...options }: WriterOptions = {},
   ): Promise<Writer> {
     const own = { sessionTimeoutMs: 10_000, firstConnectTimeoutMs: 20_000 };
     const client = await connect(connectString, { ...own, ...options });
@@ -63,7 +68,7 @@ export class Writer {
         makeNode(client, home + name),
       ),
     );
-    return new Writer(client, home, queue);
+    return new Writer(client, home, queue, perBatch);
   }
 
   get acknowledgedCount(): number {
@@ -89,7 +94,7 @@ export class Writer {
 
   async #batch(): Promise<void> {
     const calls: Promise<void>[] = [];
-    for (let round = 0; round < perBatch; round++) {
+    for (let round = 0; round < this.#perBatch; round++) {
       calls.push(
         this.#create("unique", `${this.#home}/unique`),
         this.#create("sequential", this.#queue),
