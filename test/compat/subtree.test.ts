@@ -76,9 +76,10 @@ await describeWithPeers("Parts of a tree", [installApacheZooKeeper], () => {
     await client.create(`${root}/box/child`);
     await client.create(`${root}/short`, "", { mode: "persistentWithTtl", ttlMs: 3_600_000 });
     await client.create(`${root}/queue`);
-    for (let count = 0; count < 1500; count++) {
-      const last = await client.create(`${root}/queue/job-`, "", { mode: "persistentSequential" });
-      if (count % 100 > 0) await client.delete(last);
+    const addJob = () => client.create(`${root}/queue/job-`, "", { mode: "persistentSequential" });
+    for (let count = 0; count < 15; count++) {
+      const jobs = await Promise.all(Array.from({ length: 100 }, addJob));
+      await Promise.all(jobs.slice(1).map((job) => client.delete(job)));
     }
     await client.close();
 

@@ -24,7 +24,9 @@ export async function installS3Server(): Promise<string> {
     const options = { timeoutMs: INSTALL_TIMEOUT_MS };
     await runCommand("python3", ["-m", "venv", building], options);
     const pip = ["-m", "pip", "install", "--quiet", "--disable-pip-version-check"];
-    await runCommand(pythonOf(building), [...pip, `moto[server]==${MOTO_VERSION}`], options);
+    // The extra "server" would bring the libraries of all other services too.
+    const packages = [`moto[s3]==${MOTO_VERSION}`, "flask==3.1.2", "flask-cors==6.0.1"];
+    await runCommand(pythonOf(building), [...pip, ...packages], options);
   });
   return pythonOf(folder);
 }
