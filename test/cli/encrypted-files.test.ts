@@ -32,7 +32,13 @@ async function run(...words: string[]): Promise<string[]> {
   registerInspect(program, { print });
   registerDecrypt(program, { print });
   registerRecover(program, { print, loadServerConfig });
-  registerBackup(program, { print, clock, stderr: process.stderr, onStopSignal: () => undefined });
+  registerBackup(program, {
+    env: {},
+    print,
+    clock,
+    stderr: process.stderr,
+    onStopSignal: () => undefined,
+  });
   await program.parseAsync(words, { from: "user" });
   return lines;
 }

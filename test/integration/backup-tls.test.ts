@@ -20,7 +20,13 @@ test("an archiver needs TLS and the name of a guest", { timeout: 120_000 }, asyn
     const ignore = (): void => undefined;
     const program = new Command();
     const stderr = { isTTY: false, write: ignore };
-    registerBackup(program, { clock: systemClock, print: ignore, stderr, onStopSignal: ignore });
+    registerBackup(program, {
+      env: {},
+      clock: systemClock,
+      print: ignore,
+      stderr,
+      onStopSignal: ignore,
+    });
     return program.parseAsync(["backup", "create", archive, "-s", address, ...flags], {
       from: "user",
     });

@@ -13,8 +13,6 @@ import { FrameDecoder, JuteWriter, WireError } from "../../wire/index.ts";
 export const HoldReason = {
   /** The session is not open yet. */
   connecting: 1,
-  /** Later requests depend on a result that is not there yet, such as the verdict on a token. */
-  result: 64,
   /** Too many requests of this connection wait for an answer. */
   pending: 2,
   /** The server as a whole has too much to do. */
@@ -23,6 +21,8 @@ export const HoldReason = {
   handOver: 8,
   /** The receiver has put a frame off: the client's identity is above its rate. */
   delayed: 16,
+  /** Later requests depend on a result that is not there yet, such as the verdict on a token. */
+  result: 32,
 } as const;
 
 export type HoldReason = (typeof HoldReason)[keyof typeof HoldReason];

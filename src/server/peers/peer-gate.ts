@@ -21,6 +21,8 @@ import type { DialOptions, ServerTls } from "../tls/index.ts";
 import { plainTransport } from "./peer-transport.ts";
 import type { PeerPortKind, PeerTransport, SocketTaker } from "./peer-transport.ts";
 
+const NO_TLS = "it connects without TLS, and portUnification is off";
+
 interface Connection {
   readonly kind: PeerPortKind;
   readonly isTls: boolean;
@@ -98,11 +100,7 @@ export class PeerGate implements PeerTransport {
       const { quorum } = this.#tls;
       if (quorum !== null && isTls) acceptor.accept(socket, quorum);
       else if (quorum === null || quorum.settings.takesPlain) take(this.#addPlain(socket, kind));
-      else
-        this.#refuse(
-          this.#addPlain(socket, kind),
-          "it connects without TLS, and portUnification is off",
-        );
+      else this.#refuse(this.#addPlain(socket, kind), NO_TLS);
     };
     return (socket) => {
       const timeoutMs = this.#tls.quorum?.settings.handshakeTimeoutMs;

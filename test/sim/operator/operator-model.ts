@@ -160,6 +160,11 @@ export class OperatorModel {
       case "transferLeadership":
         this.#handOver(action.from, action.to);
         return;
+      // The simulated ensembles have no TLS.
+      case "recordTls":
+      case "createAuthority":
+      case "createStores":
+      case "changeStores":
       case "wait":
       case "none":
         assert(false, "There is something to carry out");

@@ -121,6 +121,10 @@ export class Rules {
         return;
       case "recordAdopted":
       case "recordRunning":
+      case "recordTls":
+      case "createAuthority":
+      case "createStores":
+      case "changeStores":
       case "wait":
       case "none":
     }

@@ -1,15 +1,16 @@
+/** The operator's certificates as OpenSSL sees them, and its checks of certificates from OpenSSL. */
 import { execFileSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
-import { issueLeaf, issueRoot } from "../../../src/operator/certificates/issue.ts";
+import { issueLeaf, issueRoot } from "../../src/operator/certificates/issue.ts";
 import {
   checkStores,
   formatCertificates,
   formatKey,
   parseStores,
-} from "../../../src/operator/certificates/stores.ts";
+} from "../../src/operator/certificates/stores.ts";
 
 const HOST = "*.zk-members.default.svc";
 const nowMs = Date.now();
