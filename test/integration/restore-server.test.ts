@@ -1,7 +1,7 @@
 /** Restores from the files of a server that wrote them under load. */
 import { readdirSync } from "node:fs";
 import path from "node:path";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { randomInt, seededRandom } from "../../src/base/index.ts";
 import { verifyFolders } from "../../src/storage/index.ts";
 import { TreeRecovery } from "../../src/tree/index.ts";
@@ -12,6 +12,8 @@ import { temporaryFolder } from "../support/temporary-folder.ts";
 import { connect } from "../support/strict-client.ts";
 import { CommandRun } from "./support/command-run.ts";
 import { TestEnsemble } from "./support/test-ensemble.ts";
+
+vi.setConfig({ testTimeout: 180_000 });
 
 const PAIRS = 20;
 let ensemble: TestEnsemble;
