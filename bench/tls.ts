@@ -25,8 +25,8 @@ const HOST = "127.0.0.1";
 
 const { values } = parseArgs({
   options: {
-    rounds: { type: "string", default: "7" },
-    seconds: { type: "string", default: "2" },
+    rounds: { type: "string", default: "3" },
+    seconds: { type: "string", default: "4" },
     connections: { type: "string", default: "33" },
     pipeline: { type: "string", default: "16" },
   },
@@ -36,7 +36,7 @@ const load = {
   connectionCount: parseNumber("--connections", values.connections, 1, 150),
   pipelineDepth: parseNumber("--pipeline", values.pipeline, 1, 10_000),
   measureMs: parseNumber("--seconds", values.seconds, 1, 600) * 1000,
-  warmUpMs: 300,
+  warmUpMs: 1000,
   opsMax: Infinity,
   nodeCount: 1000,
   valueBytes: 100,
