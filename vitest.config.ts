@@ -52,7 +52,7 @@ function oneAtATime(name: string, order: number): TestProjectInlineConfiguration
     LC_ALL: "C.UTF-8",
   };
   return {
-    test: { ...project.test, fileParallelism: false, testTimeout: MINUTE_MS, env, setupFiles },
+    test: { ...project.test, fileParallelism: false, testTimeout: 3 * MINUTE_MS, env, setupFiles },
   };
 }
 

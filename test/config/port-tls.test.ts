@@ -70,5 +70,5 @@ test.each([
   "metricsProvider.ssl.need.client.auth",
 ])("the operator refuses %s", (key) => {
   const problems = findKeyProblems({ [key]: "true", "ssl.quorum.keyStore.location": "k.pem" });
-  expect(problems.get(key)).toContain("gives its members no certificates yet");
+  expect(problems.get(key)).toContain("get certificates only by spec.tls");
 });

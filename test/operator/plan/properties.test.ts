@@ -3,6 +3,7 @@
  * conditions of each action are stated here again, independently of the planner's code.
  */
 import { describe, expect, test } from "vitest";
+import type { CertificateAction } from "../../../src/operator/plan/ensemble-action.ts";
 import {
   describeConditions,
   describeMembers,
@@ -17,7 +18,8 @@ import type {
 import { situationAny } from "./support/situations.ts";
 import { fc } from "../../support/seeded-fast-check.ts";
 
-type Action = EnsembleStep["action"];
+/** These situations have no TLS: `reconcile/tls.test.ts` covers its actions. */
+type Action = Exclude<EnsembleStep["action"], CertificateAction | { kind: "recordTls" }>;
 type Kind = Action["kind"];
 type Check<K extends Kind> = (
   action: Extract<Action, { kind: K }>,
@@ -261,11 +263,6 @@ const PROMISES: { readonly [K in Kind]: Check<K> } = {
   },
 
   wait: () => undefined,
-  // These situations have no TLS: `reconcile/tls.test.ts` covers it.
-  recordTls: () => expect.unreachable(),
-  createAuthority: () => expect.unreachable(),
-  createStores: () => expect.unreachable(),
-  changeStores: () => expect.unreachable(),
   none: () => undefined,
 };
 
@@ -274,7 +271,7 @@ describe("planEnsemble() in any situation", () => {
     const seen = new Map<Kind, number>();
     fc.assert(
       fc.property(situationAny, ({ wanted, observed }) => {
-        const { action } = planEnsemble(wanted, observed);
+        const action = planEnsemble(wanted, observed).action as Action;
         seen.set(action.kind, (seen.get(action.kind) ?? 0) + 1);
         const check = PROMISES[action.kind] as Check<Kind>;
         check(action, observed, wanted);

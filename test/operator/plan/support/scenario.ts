@@ -87,7 +87,14 @@ function formatStep({ action, reason, progress }: EnsembleStep): string[] {
 function formatStatus(scenario: Scenario, step: EnsembleStep): string[] {
   const facts = describeConditions(scenario.wanted, scenario.observed, step);
   const { memberSummary, members } = describeMembers(scenario.wanted, scenario.observed);
-  const usual = new Set(["AsWanted", "AsExpected", "QuorumServes", "QuorumHealthy", "InSync"]);
+  const usual = new Set([
+    "AsWanted",
+    "AsExpected",
+    "QuorumServes",
+    "QuorumHealthy",
+    "InSync",
+    "Off",
+  ]);
   const unusual = Object.entries(facts)
     .flatMap(([type, fact]) => (fact === null ? [] : [{ type, ...fact }]))
     .filter(({ type, reason }) => type !== "Progressing" && !usual.has(reason))
