@@ -10,6 +10,8 @@ import type { Limits } from "../../config/index.ts";
 const CREDIT_MS_MAX = 100;
 /** Most debt, in ms of the rate, so that a client that calms down is soon served at once again. */
 const DEBT_MS_MAX = 10_000;
+/** Longest time for which the line is served before other clients are read, in ms. */
+const SLICE_MS = 0.25;
 
 export interface Waiter {
   /** Ends the wait. The waiter may spend, and wait again, during the call. */
@@ -27,6 +29,8 @@ export class Pacer {
   #filledAtMs: number;
   /** True from the start of a timer until the line has been served. */
   #isScheduled = false;
+  /** Infinity unless the line is being served. */
+  #sliceEndMs = Infinity;
 
   constructor({ requestsPerSecond, bytesPerSecond }: Limits, clock: Clock) {
     this.#clock = clock;
@@ -37,7 +41,7 @@ export class Pacer {
 
   /** Returns true if a request need not wait. */
   isFree(): boolean {
-    return this.#line.size === 0 && this.#refill() >= 0;
+    return this.#line.size === 0 && this.#mayServe();
   }
 
   spend(requests: number, bytes: number): void {
@@ -59,17 +63,25 @@ export class Pacer {
 
   #serveLater(): void {
     this.#isScheduled = true;
-    setTimeout(() => this.#serve(), Math.max(1, Math.ceil(-this.#refill()))).unref();
+    const debtMs = -this.#refill();
+    if (debtMs > 0) setTimeout(() => this.#serve(), Math.ceil(debtMs)).unref();
+    else setImmediate(() => this.#serve());
   }
 
   #serve(): void {
+    this.#sliceEndMs = this.#clock.monotonicMs() + SLICE_MS;
     // The iteration also reaches those that enter again.
     for (const waiter of this.#line.keys()) {
-      if (this.#refill() < 0) break;
+      if (!this.#mayServe()) break;
       this.#call(waiter);
     }
+    this.#sliceEndMs = Infinity;
     this.#isScheduled = false;
     if (this.#line.size > 0) this.#serveLater();
+  }
+
+  #mayServe(): boolean {
+    return this.#refill() >= 0 && this.#filledAtMs < this.#sliceEndMs;
   }
 
   #call(waiter: Waiter): void {

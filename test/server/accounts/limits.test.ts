@@ -74,6 +74,21 @@ describe("An identity above its rate", () => {
     expect(read(client, 200).received).toEqual(replies(11));
   });
 
+  test("lets others in between its delayed requests, if these take long", () => {
+    let workedMs = 0;
+    let servedBefore = 0;
+    server = new ScriptedServer(() => Date.now() + workedMs);
+    limit("requestsPerSecond=100");
+    const client = read(open(), 20);
+    const touch = vi.spyOn(server.processor, "touch").mockImplementation(() => {
+      workedMs += 10;
+      if (workedMs === 10) setImmediate(() => (servedBefore = touch.mock.calls.length));
+    });
+    pass(100);
+    expect(servedBefore).toBe(1);
+    expect(client.received).toEqual(replies(20));
+  });
+
   test("keeps reads behind its delayed writes", () => {
     limit("requestsPerSecond=1");
     const client = read(open());
