@@ -1,5 +1,8 @@
-/** Runs seeds in threads of their own. */
-import { Worker } from "node:worker_threads";
+/**
+ * Runs seeds in processes of their own. Threads would share the WebAssembly with which Node strips
+ * types, and Node 24 can crash when several of them load TypeScript at once.
+ */
+import { fork } from "node:child_process";
 import type { Edit } from "../machine/substitution.ts";
 import type { SimOptions } from "./options.ts";
 import type { RunResult } from "./simulation.ts";
@@ -15,12 +18,16 @@ export interface SeedsRequest {
   readonly finished?: (result: RunResult) => void;
 }
 
-/** Runs the seeds one after the other in a thread. Resolves to their results. */
+/** Runs the seeds one after the other in a process. Resolves to their results. */
 export function runSeeds(request: SeedsRequest): Promise<RunResult[]> {
   const { seeds, edits = [], override, isFirstEnough = false, print, finished } = request;
   const isVerbose = print !== undefined;
-  const workerData: WorkerTask = { seeds, edits, override, isFirstEnough, isVerbose };
-  const worker = new Worker(new URL("./worker.ts", import.meta.url), { workerData });
+  const task: WorkerTask = { seeds, edits, override, isFirstEnough, isVerbose };
+  const worker = fork(new URL("./worker.ts", import.meta.url), {
+    execArgv: [],
+    serialization: "advanced",
+  });
+  worker.send(task);
   const results: RunResult[] = [];
   return new Promise((resolve, reject) => {
     worker.on("message", (message: WorkerReport) => {
@@ -32,6 +39,12 @@ export function runSeeds(request: SeedsRequest): Promise<RunResult[]> {
       finished?.(message.result);
     });
     worker.once("error", reject);
-    worker.once("exit", () => resolve(results));
+    worker.once("close", (code, signal) => {
+      if (code === 0) resolve(results);
+      else
+        reject(
+          new Error(`The simulation ended with ${code ?? signal} at seed ${seeds[results.length]}`),
+        );
+    });
   });
 }

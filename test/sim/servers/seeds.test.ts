@@ -12,7 +12,7 @@ import type { RunResult } from "./simulation.ts";
 const blocks = 10;
 const seedsPerBlock = 200;
 
-/** Runs a block of seeds in two threads, because the build has two cores. */
+/** Runs a block of seeds in two processes, because the build has two cores. */
 async function runBlock(first: number): Promise<RunResult[]> {
   const all = Array.from({ length: seedsPerBlock }, (_, index) => first + index);
   const halves = [0, 1].map((half) => all.filter((seed) => seed % 2 === half));

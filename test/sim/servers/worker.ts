@@ -1,8 +1,8 @@
 /**
- * Worker thread that runs simulations of whole servers. It replaces Node's modules by simulated
+ * A process that runs simulations of whole servers. It replaces Node's modules by simulated
  * ones before it loads a server, plants defects if requested, and reports each run.
  */
-import { parentPort, workerData } from "node:worker_threads";
+import { once } from "node:events";
 import { reportUncaught } from "../machine/process.ts";
 import { substituteNode } from "../machine/substitution.ts";
 import type { Edit } from "../machine/substitution.ts";
@@ -24,8 +24,8 @@ export type WorkerReport =
   | { readonly kind: "run"; readonly result: RunResult }
   | { readonly kind: "line"; readonly line: string };
 
-const task = workerData as WorkerTask;
-const report = (message: WorkerReport): void => parentPort?.postMessage(message);
+const [task] = (await once(process, "message")) as [WorkerTask];
+const report = (message: WorkerReport): void => void process.send?.(message);
 
 substituteNode(task.edits);
 const { installObserver } = await import("./observer.ts");
@@ -46,5 +46,4 @@ setImmediate(() => {
     report({ kind: "run", result });
     if (result.failure !== undefined && task.isFirstEnough) break;
   }
-  parentPort?.close();
 });
