@@ -680,7 +680,6 @@ spec:
                     dnsNames:
                       type: array
                       description: More names for the own authority's certificate for clients.
-                      default: []
                       maxItems: 64
                       items:
                         type: string
@@ -692,19 +691,17 @@ spec:
                     caGeneration:
                       type: integer
                       format: int32
-                      description: Change this number to replace the ensemble's own authority.
+                      description: Change this number to replace the ensemble's own authority; 1 unless set.
                       minimum: 1
                       maximum: 1000000
-                      default: 1
                     overlapSeconds:
                       type: integer
                       format: int32
                       description: >-
                         The time that clients get to trust a new authority, and again to leave the
-                        old one.
+                        old one; a week unless set.
                       minimum: 0
                       maximum: 1209600
-                      default: 604800
                   default: {}
                 metrics:
                   type: object

@@ -119,9 +119,9 @@ export interface TlsSpec {
   readonly enabled?: boolean;
   readonly client?: ClientTlsRules & { readonly secretName?: string };
   readonly quorum?: { readonly secretName: string };
-  readonly dnsNames: readonly string[];
-  readonly caGeneration: number;
-  readonly overlapSeconds: number;
+  readonly dnsNames?: readonly string[];
+  readonly caGeneration?: number;
+  readonly overlapSeconds?: number;
 }
 
 export interface ClientTlsRules {

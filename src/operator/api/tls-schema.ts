@@ -1,9 +1,16 @@
 /** The schemas of `spec.tls` and `status.tls`. */
 import { TLS_STAGES } from "./ensemble-status.ts";
-import { choice, flag, group, list, objectName, text, whole, word } from "./json-schema.ts";
+import { choice, flag, group, objectName, text, whole, word } from "./json-schema.ts";
 import type { JsonSchema } from "./json-schema.ts";
 
 const WEEK_SECONDS = 604_800;
+
+/**
+ * Defaults that the schema leaves out. The API server would add them to every object, and an older
+ * operator refuses an object with fields that it does not know.
+ */
+export const TLS_DEFAULTS = { caGeneration: 1, overlapSeconds: WEEK_SECONDS } as const;
+
 const CLIENT_AUTHENTICATION = ["None", "Want", "Need"];
 
 const SECRET =
@@ -46,18 +53,23 @@ export const TLS_SCHEMA: JsonSchema = group("Encryption of connections.", {
   },
   client: CLIENT,
   quorum: QUORUM,
-  dnsNames: list("More names for the own authority's certificate for clients.", DNS_NAME, 64),
-  caGeneration: {
-    ...whole("Change this number to replace the ensemble's own authority.", [1, 1_000_000]),
-    default: 1,
+  dnsNames: {
+    type: "array",
+    description: "More names for the own authority's certificate for clients.",
+    maxItems: 64,
+    items: DNS_NAME,
+    "x-kubernetes-list-type": "atomic",
+    "x-expected": "a list of at most 64",
   },
-  overlapSeconds: {
-    ...whole(
-      "The time that clients get to trust a new authority, and again to leave the old one.",
-      [0, 2 * WEEK_SECONDS],
-    ),
-    default: WEEK_SECONDS,
-  },
+  caGeneration: whole(
+    "Change this number to replace the ensemble's own authority; 1 unless set.",
+    [1, 1_000_000],
+  ),
+  overlapSeconds: whole(
+    "The time that clients get to trust a new authority, and again to leave the old one; a week " +
+      "unless set.",
+    [0, 2 * WEEK_SECONDS],
+  ),
 });
 
 /** `status.tls` */

@@ -4,6 +4,7 @@
  */
 import { randomBytes } from "node:crypto";
 import { assertDefined } from "../../base/index.ts";
+import { TLS_DEFAULTS } from "../api/tls-schema.ts";
 import { buildChild } from "../desired/child.ts";
 import type { Labels, Owner } from "../desired/child.ts";
 import { ARCHIVER_ENTRY, TLS_USES, memberTlsName, ownAuthorityName } from "../desired/tls.ts";
@@ -52,12 +53,13 @@ export function writeTlsSecret(action: CertificateAction, context: WriteContext)
 }
 
 function createAuthority({ owner: { ensemble }, nowMs }: WriteContext): SecretContent {
+  const { caGeneration = TLS_DEFAULTS.caGeneration } = ensemble.spec.tls;
   // Some clients tell the authorities in a trust store apart only by their names.
   const commonName = `Ensemble CA ${randomBytes(8).toString("hex")}`;
   const { key, chain } = issueRoot({ commonName, nowMs, days: AUTHORITY_DAYS });
   return {
     name: ownAuthorityName(ensemble),
-    annotations: { [TLS_NOTES.generation]: String(ensemble.spec.tls.caGeneration) },
+    annotations: { [TLS_NOTES.generation]: String(caGeneration) },
     texts: { "tls.key": formatKey(key), "tls.crt": formatCertificates(chain) },
   };
 }

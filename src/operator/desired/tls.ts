@@ -90,7 +90,7 @@ export function ownHosts(ensemble: Ensemble, use: TlsUse): string[] {
   const domains = [namespace, `${namespace}.svc`, `${namespace}.svc.${spec.clusterDomain}`];
   const pods = `*.${membersServiceName(ensemble)}`;
   const inCluster = domains.flatMap((domain) => [`${name}.${domain}`, `${pods}.${domain}`]);
-  return [...new Set([name, ...inCluster, "localhost", ...spec.tls.dnsNames])];
+  return [...new Set([name, ...inCluster, "localhost", ...(spec.tls.dnsNames ?? [])])];
 }
 
 /** Returns the settings that name the stores of one use. */

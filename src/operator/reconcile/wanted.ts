@@ -1,6 +1,7 @@
 /** Converts a specification to the planner's input. */
 import type { Ensemble } from "../api/index.ts";
 import type { EnsembleSpec } from "../api/ensemble-spec.ts";
+import { TLS_DEFAULTS } from "../api/tls-schema.ts";
 import { podName } from "../desired/member-names.ts";
 import { askedTls, findTlsKeys } from "../desired/tls.ts";
 import { isLeaderServing } from "../member-settings.ts";
@@ -48,7 +49,7 @@ function consentOf({ recovery }: EnsembleSpec): EnsembleWanted["recovery"] {
 }
 
 function wantedTls(ensemble: Ensemble, hasOwnImage: boolean): WantedTls {
-  const { client, caGeneration, overlapSeconds } = ensemble.spec.tls;
+  const { client, caGeneration, overlapSeconds } = { ...TLS_DEFAULTS, ...ensemble.spec.tls };
   const { clientAuthentication = "Want", plaintext = true } = client ?? {};
   const byImage = hasOwnImage ? "on" : "ifSupported";
   // Imported servers may serve clients until the user stops them, and TLS would cut them off.

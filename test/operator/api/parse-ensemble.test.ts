@@ -272,3 +272,7 @@ describe("readEnsemble()", () => {
     );
   });
 });
+
+test("spec.tls gets no field by default, because an older operator would refuse it", () => {
+  expect(parseEnsemble(VALID, "e.yaml").spec.tls).toEqual({});
+});

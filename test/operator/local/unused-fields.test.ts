@@ -17,7 +17,7 @@ describe("findUnusedFields()", () => {
         version: "1.2.3",
         storage: { ...spec.storage, size: "20Gi", logVolume: { size: "1Gi" } },
         hibernated: true,
-        tls: { ...defaultSpec().tls, quorum: { secretName: "certificates" } },
+        tls: { quorum: { secretName: "certificates" } },
         bootstrap: { restore: { backup: "monday" } },
         paused: true,
         recovery: { survivor: 1, ensembleUid: "a", zxid: "0x1", acceptDataLoss: true },
