@@ -40,7 +40,9 @@ describe("The members' reports", () => {
     for (let count = 0; count < 10; count++) await client.create(`/node-${count}`);
     await eventually("all have all", async () => {
       const reports = [...(await access.readReports(targetOf(1, 2, 3), never)).values()];
-      return reports.length === 3 && reports.every(({ lag }) => lag === 0);
+      // A follower acknowledges a transaction before it applies it.
+      const isLevel = reports.every(({ lag, zxid }) => lag === 0 && zxid === reports[0]?.zxid);
+      return reports.length === 3 && isLevel;
     });
     const reports = await access.readReports(targetOf(1, 2, 3), never);
     expect([...reports.keys()]).toEqual([1, 2, 3]);
@@ -58,6 +60,11 @@ describe("The members' reports", () => {
         ensembleUid: pods.ensembleUid,
         diskProblem: null,
         settings: { digest: expect.stringMatching(/^[0-9a-f]+$/u), awaitsRestart: false },
+        tls: {
+          stage: "Off",
+          plainLinks: id === leader ? 2 : 1,
+          loaded: { quorum: null, client: null },
+        },
       });
     }
   });
