@@ -15,7 +15,12 @@ import { dumpTree } from "./support/tree-dump.ts";
 const ALL = [1, 2, 3];
 const SURVIVOR = 2;
 const PATIENCE_MS = 150_000;
-const SPEC = { replicas: 3, config: { tickTime: 500, initLimit: 20, syncLimit: 10 } };
+/** Pods on loopback mount no Secrets. test/cluster/volumes.test.ts has a recovery with TLS. */
+const SPEC = {
+  replicas: 3,
+  tls: { enabled: false },
+  config: { tickTime: 500, initLimit: 20, syncLimit: 10 },
+};
 
 describe("A permanently lost quorum", { timeout: 2 * PATIENCE_MS }, () => {
   let operator: LoopbackOperator;
