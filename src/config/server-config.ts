@@ -99,7 +99,7 @@ export interface ServerConfig {
   readonly clientPortAddress: string | null;
   /** Whether `clientPort` also accepts TLS. @default false */
   readonly clientPortUnification: boolean;
-  /** Whether that port refuses clients without TLS. */
+  /** True if that port refuses clients without TLS. */
   readonly isClientTlsRequired: boolean;
   /** Port for clients with TLS; null when there is none, 0 to let the system choose. */
   readonly secureClientPort: number | null;

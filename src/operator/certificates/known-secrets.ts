@@ -1,7 +1,8 @@
 /** Remembers the Secrets for TLS of one ensemble, so that most reconciles need not read them. */
 import type { Owner } from "../desired/index.ts";
-import { TLS_USES, askedTls, tlsStageOf } from "../desired/tls.ts";
-import type { KubeClient, Timers } from "../kube/index.ts";
+import { TLS_USES, needsCertificates } from "../desired/tls.ts";
+import type { Timers } from "../kube/index.ts";
+import type { ClusterReader } from "../reconcile/cluster-reader.ts";
 import { readTlsSecrets } from "./read-secrets.ts";
 import type { TlsSecrets } from "./read-secrets.ts";
 
@@ -11,9 +12,9 @@ const USERS_MS = 60_000;
 const OWN_MS = 3_600_000;
 
 export interface ReadOptions {
-  readonly client: KubeClient;
+  readonly fresh: ClusterReader;
   readonly timers: Timers;
-  /** Whether the operator waits for something. A lost Secret may be the reason. */
+  /** True if the operator waits for something. A lost Secret may be the reason. */
   readonly isWaiting: boolean;
 }
 
@@ -33,17 +34,16 @@ export class KnownSecrets {
   }
 
   /** Returns null for an ensemble that neither has TLS nor will get it. @throws KubeError */
-  async read(owner: Owner, { client, timers, isWaiting }: ReadOptions): Promise<TlsSecrets | null> {
+  async read(owner: Owner, { fresh, timers, isWaiting }: ReadOptions): Promise<TlsSecrets | null> {
     const { ensemble } = owner;
-    const isEnabled = askedTls(ensemble) ?? ensemble.status?.tls?.enabled ?? false;
-    if (!isEnabled && tlsStageOf(ensemble) === "Off") return null;
+    if (!needsCertificates(ensemble)) return null;
     const { tls } = ensemble.spec;
     const spec = JSON.stringify(tls);
     const isTroubled = isWaiting || this.#secrets?.problems.length !== 0;
     const hasUsers = TLS_USES.some((use) => tls[use]?.secretName !== undefined);
     const ageMsMax = isTroubled ? TROUBLED_MS : hasUsers ? USERS_MS : OWN_MS;
     if (spec !== this.#spec || timers.monotonicMs() - this.#readMs >= ageMsMax) {
-      this.#secrets = await readTlsSecrets(client, owner, timers.wallMs());
+      this.#secrets = await readTlsSecrets(fresh, owner, timers.wallMs());
       this.#spec = spec;
       this.#readMs = timers.monotonicMs();
     }

@@ -6,9 +6,11 @@ import type { Owner } from "../desired/index.ts";
 import { memberTlsName, ownAuthorityName, requiredHost, tlsEntries } from "../desired/tls.ts";
 import type { TlsUse } from "../desired/tls.ts";
 import { KubeError } from "../kube/index.ts";
-import type { KubeClient, KubeObject } from "../kube/index.ts";
+import type { KubeObject } from "../kube/index.ts";
 import { OperatorError } from "../operator-error.ts";
 import { assertOurs } from "../reconcile/child-door.ts";
+import { annotationsOf } from "../reconcile/cluster-reader.ts";
+import type { ClusterReader } from "../reconcile/cluster-reader.ts";
 import { SECRET } from "../reconcile/resources.ts";
 import { StoreError, checkStores, parseStores } from "./stores.ts";
 import type { StoreEntries, Stores } from "./stores.ts";
@@ -16,7 +18,7 @@ import type { StoreEntries, Stores } from "./stores.ts";
 /** A Secret from which members get a certificate. */
 export interface Source extends Stores {
   readonly secretName: string;
-  /** Whether it is the own authority, which issues the certificate, and not the certificate. */
+  /** True for the own authority, which issues certificates. Those of other sources are copied. */
   readonly isOwn: boolean;
 }
 
@@ -37,7 +39,7 @@ export interface TlsSecrets {
   readonly sources: Readonly<Record<TlsUse, Source | null>>;
   /** Null if the Secret is missing or damaged. */
   readonly mounted: Readonly<Record<TlsUse, Mounted>> | null;
-  /** Whether an own Secret cannot be read or belongs to somebody else. Nothing is written then. */
+  /** True if an own Secret cannot be read or belongs to somebody else. Nothing is written then. */
   readonly isBlocked: boolean;
   /** A sentence for each Secret that the user must fix. */
   readonly problems: readonly string[];
@@ -56,7 +58,7 @@ const AUTHORITY_ENTRIES: StoreEntries = { ...USER_ENTRIES, trusted: "tls.crt" };
 
 /** @throws KubeError when the API server gives no lasting answer. */
 export async function readTlsSecrets(
-  client: KubeClient,
+  fresh: ClusterReader,
   owner: Owner,
   nowMs: number,
 ): Promise<TlsSecrets> {
@@ -65,7 +67,7 @@ export async function readTlsSecrets(
   /** Reads a Secret, and returns undefined if there is a problem with it. */
   const read = async <T>(name: string, use: (secret: KubeObject | undefined) => T) => {
     try {
-      return use(await findSecret(client, ensemble.metadata.namespace, name));
+      return use(await fresh.get(SECRET, { namespace: ensemble.metadata.namespace, name }));
     } catch (error) {
       problems.push(describeProblem(name, error));
       return undefined;
@@ -103,21 +105,7 @@ export function needsOwnAuthority({ ensemble }: Pick<Owner, "ensemble">): boolea
 
 /** Returns an annotation of a Secret; empty if there is none. */
 export function noteOf(secret: KubeObject | undefined, name: string): string {
-  const notes = secret?.metadata["annotations"] as Readonly<Record<string, string>> | undefined;
-  return notes?.[name] ?? "";
-}
-
-async function findSecret(
-  client: KubeClient,
-  namespace: string,
-  name: string,
-): Promise<KubeObject | undefined> {
-  try {
-    return await client.get(SECRET, { namespace, name });
-  } catch (error) {
-    if (error instanceof KubeError && error.code === "NOT_FOUND") return undefined;
-    throw error;
-  }
+  return (secret && annotationsOf(secret)[name]) ?? "";
 }
 
 /** @throws the error itself if it says nothing about the Secret. */

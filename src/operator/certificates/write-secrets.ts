@@ -13,6 +13,7 @@ import type { TlsUse } from "../desired/tls.ts";
 import type { KubeClient, KubeObject } from "../kube/index.ts";
 import { renderSettings } from "../member-settings.ts";
 import type { CertificateAction } from "../plan/ensemble-action.ts";
+import { annotationsOf } from "../reconcile/cluster-reader.ts";
 import { SECRET } from "../reconcile/resources.ts";
 import { issueLeaf, issueRoot } from "./issue.ts";
 import { TLS_NOTES } from "./read-secrets.ts";
@@ -130,7 +131,7 @@ async function put(
     return;
   }
   const changed = {
-    annotations: { ...(live.metadata["annotations"] as Labels | undefined), ...annotations },
+    annotations: { ...annotationsOf(live), ...annotations },
     ownerReferences: metadata.ownerReferences,
   };
   await client.replace(SECRET, { ...live, metadata: { ...live.metadata, ...changed }, data });

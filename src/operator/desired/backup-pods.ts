@@ -42,7 +42,7 @@ export interface BackupPodOptions {
   readonly resources?: object | undefined;
   /** The Secret with the private key of an encrypted archive. */
   readonly identitySecretName?: string | undefined;
-  /** Whether the pod gets the members' certificates. @default false */
+  /** True if the pod gets the members' certificates. @default false */
   readonly hasTls?: boolean;
   /** Whether the pod answers at `BACKUP_PORT`. */
   readonly isServing: boolean;

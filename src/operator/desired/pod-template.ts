@@ -84,7 +84,7 @@ export function buildPodTemplate(ensemble: Ensemble, options: PodOptions): objec
   };
 }
 
-/** Whether members get the keys for clients' tokens from the API server. */
+/** True if members get the keys for clients' tokens from the API server. */
 function needsToken({ spec }: Ensemble): boolean {
   return Object.entries(spec.config).some(
     ([key, value]) => key.includes("ensemble.jwt.") && value.startsWith(ACCOUNT_FOLDER),

@@ -39,7 +39,13 @@ export function tlsStageOf({ status }: Ensemble): TlsStage {
   return status?.tls?.stage ?? "Off";
 }
 
-/** Whether all members accept TLS, so that connections are made with it. */
+/** True if the ensemble has TLS, or will get it. */
+export function needsCertificates(ensemble: Ensemble): boolean {
+  const isEnabled = askedTls(ensemble) ?? ensemble.status?.tls?.enabled ?? false;
+  return isEnabled || tlsStageOf(ensemble) !== "Off";
+}
+
+/** True if all members accept TLS, so that connections are made with it. */
 export function dialsTls(ensemble: Ensemble): boolean {
   return ["Dialling", "Required"].includes(tlsStageOf(ensemble));
 }

@@ -123,7 +123,7 @@ export interface ObservedPod {
   readonly isOrphan?: boolean;
   /** Whether it matches what the StatefulSet would create now. */
   readonly isCurrent: boolean;
-  /** Whether it mounts the Secret with the certificates. */
+  /** True if it mounts the Secret with the certificates. */
   readonly hasCertificates?: boolean;
   /** Whether Kubernetes sends clients to it. */
   readonly isReady: boolean;

@@ -27,14 +27,14 @@ export interface ObservedStores extends Fingerprints, Lifetime {
   readonly use: TlsUse;
   /** When an authority was last added, or took over from another. */
   readonly changedMs: number;
-  /** Whether the source would give the same certificate, or only a younger one of its own. */
+  /** True if the source would give the same certificate, or only a younger one of its own. */
   readonly isCurrent: boolean;
   readonly source: {
-    /** Whether it is the ensemble's own authority. */
+    /** True if it is the ensemble's own authority. */
     readonly isOwn: boolean;
-    /** Whether the certificate in the members' Secret came from another Secret. */
+    /** True if the certificate in the members' Secret came from another Secret. */
     readonly isNew: boolean;
-    /** Whether everybody who accepts that certificate also accepts one from this source. */
+    /** True if everybody who accepts that certificate also accepts one from this source. */
     readonly hasSameIssuer: boolean;
     readonly trusted: readonly string[];
   };
@@ -45,7 +45,7 @@ export interface ObservedCertificates {
   readonly nowMs: number;
   /** A sentence for each Secret that the user must fix. */
   readonly problems: readonly string[];
-  /** Whether a problem keeps the operator from writing its own Secrets. */
+  /** True if a problem keeps the operator from writing its own Secrets. */
   readonly isBlocked: boolean;
   readonly authority: "unused" | "missing" | (Lifetime & { readonly generation: number });
   /** The stores whose sources are usable; null if the members' Secret is missing or damaged. */

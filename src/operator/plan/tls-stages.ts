@@ -100,7 +100,7 @@ function planPlainLinks(view: EnsembleView): EnsembleStep | null {
   return securing({ kind: "deletePod", sid, uid: pod.uid, reason: "OutOfDate" }, reason);
 }
 
-/** Whether the members' Secret has certificates from the sources that the specification names. */
+/** True if the members' Secret has certificates from the sources that the specification names. */
 function hasWantedCertificates({ observed: { certificates } }: EnsembleView): boolean {
   if (certificates?.problems.length !== 0) return false;
   return certificates.stores?.every(({ source }) => !source.isNew) ?? false;

@@ -68,3 +68,7 @@ export function labelsOf(metadata: KubeObject["metadata"]): Readonly<Record<stri
   const labels = metadata["labels"];
   return typeof labels === "object" && labels !== null ? (labels as Record<string, unknown>) : {};
 }
+
+export function annotationsOf({ metadata }: KubeObject): Readonly<Record<string, string>> {
+  return (metadata["annotations"] ?? {}) as Readonly<Record<string, string>>;
+}

@@ -179,7 +179,7 @@ function troubleOf(status: PodStatus): PodTrouble | null {
   return reason === "CrashLoopBackOff" ? "crashLooping" : null;
 }
 
-/** Whether a pod mounts the members' Secret. */
+/** True if a pod mounts the members' Secret. */
 export function hasCertificates(pod: KubeObject): boolean {
   const spec = pod["spec"] as { readonly volumes?: readonly { name: string }[] } | undefined;
   return spec?.volumes?.some(({ name }) => name === TLS_MOUNT.name) ?? false;

@@ -7,9 +7,9 @@
 import { hashText } from "../../base/index.ts";
 import { ROLE_LABEL } from "../desired/child.ts";
 import { KubeError } from "../kube/index.ts";
-import type { KubeClient, KubeObject } from "../kube/index.ts";
+import type { KubeClient } from "../kube/index.ts";
 import type { Membership } from "../plan/ensemble-observed.ts";
-import { labelsOf } from "./cluster-reader.ts";
+import { annotationsOf, labelsOf } from "./cluster-reader.ts";
 import { isBeingDeleted } from "./observe-pods.ts";
 import type { Observation } from "./observe.ts";
 import { FIELD_MANAGER, POD, SETTINGS } from "./resources.ts";
@@ -52,10 +52,6 @@ function mountedSettings({ live: { configMap }, tlsSecrets }: Observation): stri
   const text = data?.["zoo.cfg"];
   const certificates = tlsSecrets?.objects.members?.metadata.resourceVersion ?? "";
   return text === undefined ? undefined : hashText(text + certificates);
-}
-
-function annotationsOf({ metadata }: KubeObject): Readonly<Record<string, string>> {
-  return (metadata["annotations"] ?? {}) as Readonly<Record<string, string>>;
 }
 
 function roleOf({ voters, observers }: Membership, sid: number): "voter" | "observer" | "joining" {

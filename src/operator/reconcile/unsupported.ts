@@ -1,6 +1,6 @@
 /** Finds settings that the operator does not support (yet), to refuse instead of ignore them. */
 import type { Ensemble } from "../api/index.ts";
-import { askedTls, findTlsKeys, tlsStageOf } from "../desired/tls.ts";
+import { findTlsKeys, needsCertificates } from "../desired/tls.ts";
 import { hasRoom } from "../plan/import.ts";
 import { readRecord } from "../plan/record.ts";
 
@@ -18,12 +18,11 @@ export function findUnsupported(ensemble: Ensemble, clusterDomain: string | null
 }
 
 function findTlsProblems(ensemble: Ensemble): string[] {
-  const { spec, status } = ensemble;
+  const { spec } = ensemble;
   if (spec.tls.enabled === false && (spec.tls.client ?? spec.tls.quorum) !== undefined) {
     return ["spec.tls.enabled: expected not to be false while client or quorum is set"];
   }
-  const isEnabled = askedTls(ensemble) ?? status?.tls?.enabled ?? false;
-  if (!isEnabled && tlsStageOf(ensemble) === "Off") return [];
+  if (!needsCertificates(ensemble)) return [];
   return findTlsKeys(ensemble).map(
     (key) => `spec.config.${key}: expected not to be set while the operator manages TLS (spec.tls)`,
   );
