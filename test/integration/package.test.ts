@@ -7,6 +7,7 @@ import {
   mkdirSync,
   mkdtempSync,
   readFileSync,
+  readdirSync,
   rmSync,
   symlinkSync,
   writeFileSync,
@@ -79,6 +80,17 @@ test(
   },
   timeoutMs,
 );
+
+test("every part of the bundled command loads, and none waits for the command's end", async () => {
+  const main = join(installed, "dist/main");
+  const chunks = readdirSync(main).filter((name) => name.endsWith(".chunk.js"));
+  expect(chunks).toContain("server.chunk.js");
+  // A chunk that imported the command would run it, and so print its help.
+  const program = chunks.map((name) => `import "./${name}";`).join("");
+  const flags = ["--input-type=module", "--eval", program];
+  const result = await runCommand(process.execPath, flags, { cwd: main, timeoutMs });
+  expect(result).toEqual({ stdout: "", stderr: "", exitCode: 0 });
+});
 
 test("the command refuses an old Node.js with a one-line error", async () => {
   const { bin, engines } = readManifest();

@@ -6,7 +6,7 @@
  * changes and about several fields.
  */
 import { Ajv } from "ajv";
-import type { ErrorObject } from "ajv";
+import type { ErrorObject, ValidateFunction } from "ajv";
 import { FAILSAFE_SCHEMA, YAMLException, loadAll } from "js-yaml";
 import { nearestName } from "../../base/index.ts";
 import { checkSettings } from "../../config/index.ts";
@@ -21,10 +21,15 @@ import type { JsonSchema } from "./json-schema.ts";
 import { findKeyProblems } from "./member-keys.ts";
 import { findMetadataProblems } from "./metadata-fields.ts";
 
-const ajv = new Ajv({ allErrors: true, verbose: true, useDefaults: true, allowUnionTypes: true });
-ajv.addVocabulary([...OWN_KEYWORDS]);
-for (const format of FORMATS) ajv.addFormat(format, true);
-const validate = ajv.compile(ENSEMBLE_SCHEMA);
+/** Compiled when it is first needed, because that takes a tenth of a second. */
+let validate: ValidateFunction | undefined;
+
+function compileSchema(): ValidateFunction {
+  const ajv = new Ajv({ allErrors: true, verbose: true, useDefaults: true, allowUnionTypes: true });
+  ajv.addVocabulary([...OWN_KEYWORDS]);
+  for (const format of FORMATS) ajv.addFormat(format, true);
+  return ajv.compile(ENSEMBLE_SCHEMA);
+}
 
 type Texts = Readonly<Record<string, string>>;
 
@@ -112,6 +117,7 @@ export function readFields(object: object, source: string): Ensemble {
   checkKind(object, source);
   // Copy the object, because validation fills in defaults.
   const document = structuredClone(object);
+  validate ??= compileSchema();
   if (!validate(document)) {
     const problems = (validate.errors ?? []).map((error) => `${source}: ${describe(error)}`);
     throw new OperatorError("INVALID_OBJECT", [...new Set(problems)]);

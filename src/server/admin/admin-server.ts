@@ -10,8 +10,7 @@ import { createServer } from "node:http";
 import type { IncomingMessage, Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { pipeline } from "node:stream/promises";
-import express from "express";
-import type { NextFunction, Request, Response } from "express";
+import type { Express, NextFunction, Request, Response } from "express";
 import type { Logger } from "../../observe/index.ts";
 import type { AdminConfig } from "../../config/index.ts";
 import { listen } from "../net/endpoint.ts";
@@ -48,7 +47,7 @@ export class AdminServer {
     this.#options = options;
     const { idleTimeoutMs } = options.config;
     const timeouts = { headersTimeout: HEADERS_TIMEOUT_MS, keepAliveTimeout: idleTimeoutMs };
-    this.#server = createServer(timeouts, createApp(options));
+    this.#server = createServer(timeouts);
     serveHttps(this.#server, options.tls, "admin");
     this.#server.maxConnections = CONNECTIONS_MAX;
     this.#server.setTimeout(idleTimeoutMs);
@@ -63,6 +62,7 @@ export class AdminServer {
   async listen(): Promise<void> {
     const { config, logger } = this.#options;
     const where = { address: config.address, port: config.port };
+    this.#server.on("request", await createApp(this.#options));
     try {
       await listen(this.#server, { host: config.address, port: config.port }, { what: "admin" });
       logger.info("Admin server is listening", { ...where, port: this.port });
@@ -85,7 +85,14 @@ export class AdminServer {
   }
 }
 
-function createApp({ config, commands, probes, logger }: AdminServerOptions): express.Express {
+async function createApp({
+  config,
+  commands,
+  probes,
+  logger,
+}: AdminServerOptions): Promise<Express> {
+  // Loaded here, so that a server without an admin port saves the memory.
+  const { default: express } = await import("express");
   const app = express();
   app.disable("x-powered-by").disable("etag").set("query parser", "simple");
   app.all(["/livez", "/readyz", "/startupz"], allowMethods(onlyGet));
