@@ -12,7 +12,7 @@ import path from "node:path";
 import { monitorEventLoopDelay, performance } from "node:perf_hooks";
 import { setImmediate as turn } from "node:timers/promises";
 import { parseArgs } from "node:util";
-import { keepLargeHeapTight } from "../src/main/heap-growth.ts";
+import { tuneEngine } from "../src/main/tune-engine.ts";
 import { nullLogger } from "../src/observe/index.ts";
 import { DataTree, TreeRecovery } from "../src/tree/index.ts";
 import { Storage } from "../src/storage/index.ts";
@@ -27,7 +27,7 @@ const { values } = parseArgs({
   },
 });
 
-keepLargeHeapTight();
+tuneEngine();
 
 /** Milliseconds between two measured writes: the server is busy, but not saturated. */
 const writeEveryMs = 2;

@@ -26,9 +26,9 @@ import {
 import type { ServeDeps } from "../cli/index.ts";
 import { loadServerConfig } from "../config/index.ts";
 import { exitCodeOf } from "./exit-code.ts";
-import { keepLargeHeapTight } from "./heap-growth.ts";
 import { behaveAsServer, onStopSignal } from "./server-process.ts";
 import { systemClock } from "./system-clock.ts";
+import { tuneEngine } from "./tune-engine.ts";
 import { createWinstonLogger } from "./winston-logger.ts";
 import type { ClosableLogger, LoggerOptions } from "./winston-logger.ts";
 
@@ -80,7 +80,7 @@ async function main(): Promise<void> {
   const serving: ServeDeps = {
     loadServerConfig,
     startServer: async (options) => {
-      keepLargeHeapTight();
+      tuneEngine();
       // Loaded only here to save memory, because commands such as the operator run no server.
       const { startServer } = await import("../server/index.ts");
       const server = await startServer({ ...options, clock: systemClock });

@@ -1,4 +1,5 @@
 /** The clock of real processes. */
+import { performance } from "node:perf_hooks";
 import type { Clock } from "../base/index.ts";
 
 /** Reads the system's clocks. */
