@@ -1,47 +1,70 @@
 /**
- * A first-in-first-out queue on an array that avoids the cost of `Array.shift` on long arrays. The
- * queue has no maximum length: the code that fills it must define and enforce one.
+ * A first-in-first-out queue in a ring, which allocates nothing while its length goes up and down.
+ * The queue has no maximum length: the code that fills it must define and enforce one.
  */
+
+const SLOTS_MIN = 4;
+/** A larger ring is given up when it becomes empty. */
+const KEPT_SLOTS_MAX = 1024;
+
 export class Fifo<T> {
-  #items: (T | undefined)[] = [];
+  /** The number of slots is a power of two. Free slots hold undefined. */
+  #slots = emptySlots<T>(SLOTS_MIN);
   #head = 0;
+  #length = 0;
 
   get length(): number {
-    return this.#items.length - this.#head;
+    return this.#length;
   }
 
   push(item: T): void {
-    this.#items.push(item);
+    if (this.#length === this.#slots.length) this.#grow();
+    this.#slots[(this.#head + this.#length) & (this.#slots.length - 1)] = item;
+    this.#length += 1;
   }
 
   /** Returns the oldest item without removing it. */
   peek(): T | undefined {
-    return this.#items[this.#head];
+    return this.#slots[this.#head];
   }
 
   /** Returns the item that has `index` older items before it. */
   at(index: number): T | undefined {
-    return this.#items[this.#head + index];
+    if (index < 0 || index >= this.#length) return undefined;
+    return this.#slots[(this.#head + index) & (this.#slots.length - 1)];
+  }
+
+  /** Returns the items with an index in `[from, to)`, oldest first. */
+  slice(from = 0, to: number = this.#length): T[] {
+    return Array.from({ length: to - from }, (_, index) => this.at(from + index) as T);
   }
 
   /** Removes and returns the oldest item. */
   shift(): T | undefined {
-    if (this.#head === this.#items.length) return undefined;
-    const item = this.#items[this.#head];
-    this.#items[this.#head] = undefined;
-    this.#head += 1;
-    if (this.#head === this.#items.length) {
-      this.#items.length = 0;
-      this.#head = 0;
-    } else if (this.#head >= 1024 && this.#head * 2 > this.#items.length) {
-      this.#items.splice(0, this.#head);
-      this.#head = 0;
-    }
+    if (this.#length === 0) return undefined;
+    const slots = this.#slots;
+    const item = slots[this.#head];
+    slots[this.#head] = undefined;
+    this.#head = (this.#head + 1) & (slots.length - 1);
+    this.#length -= 1;
+    if (this.#length === 0 && slots.length > KEPT_SLOTS_MAX) this.clear();
     return item;
   }
 
   clear(): void {
-    this.#items = [];
+    this.#slots = emptySlots(SLOTS_MIN);
+    this.#head = 0;
+    this.#length = 0;
+  }
+
+  #grow(): void {
+    const larger = emptySlots<T>(this.#length * 2);
+    for (let index = 0; index < this.#length; index++) larger[index] = this.at(index);
+    this.#slots = larger;
     this.#head = 0;
   }
+}
+
+function emptySlots<T>(count: number): (T | undefined)[] {
+  return new Array<T | undefined>(count).fill(undefined);
 }

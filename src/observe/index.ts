@@ -2,3 +2,4 @@
 export { nullLogger } from "./logger.ts";
 export type { LogFields, Logger } from "./logger.ts";
 export { Summary } from "./summary.ts";
+export { SampledTimer } from "./sampled-timer.ts";

@@ -94,6 +94,10 @@ export class TreeServer implements ClientGate {
 
   // ClientGate
 
+  turnMs(): number {
+    return this.nowMs();
+  }
+
   nowMs(): number {
     return this.#clock.monotonicMs();
   }

@@ -19,7 +19,7 @@
  * synced, so a reader must judge from the bytes whether a bad record is a torn tail:
  * `log-damage-format.ts`.
  */
-import { WireError } from "../wire/index.ts";
+import { WireError, intAt, setIntAt } from "../wire/index.ts";
 import { adler32 } from "./adler32.ts";
 import { describeHeader } from "./describe-header.ts";
 
@@ -69,10 +69,10 @@ export function checkLogHeader(bytes: Buffer): void {
 export function encodeRecord(target: Buffer, offset: number, payload: Buffer): number {
   const length = payload.length;
   // The checksum is a long on disk and never exceeds 32 bits.
-  target.writeInt32BE(0, offset);
-  target.writeUInt32BE(adler32(payload, 0, length), offset + 4);
-  target.writeInt32BE(length, offset + 8);
-  payload.copy(target, offset + RECORD_HEAD_BYTES);
+  setIntAt(target, offset, 0);
+  setIntAt(target, offset + 4, adler32(payload, 0, length));
+  setIntAt(target, offset + 8, length);
+  target.set(payload, offset + RECORD_HEAD_BYTES);
   const end = offset + RECORD_HEAD_BYTES + length;
   target[end] = END_OF_RECORD;
   return end + 1;
@@ -97,9 +97,9 @@ export type RecordVerdict =
 export function decodeRecord(bytes: Buffer, offset: number, limit: number): RecordVerdict {
   if (limit - offset < RECORD_HEAD_BYTES)
     return { kind: "incomplete", bytes: RECORD_OVERHEAD_BYTES };
-  const sumHigh = bytes.readInt32BE(offset);
-  const sum = bytes.readUInt32BE(offset + 4);
-  const length = bytes.readInt32BE(offset + 8);
+  const sumHigh = intAt(bytes, offset);
+  const sum = intAt(bytes, offset + 4) >>> 0;
+  const length = intAt(bytes, offset + 8);
   if (length === 0 && sum === 0 && sumHigh === 0) return { kind: "end" };
   if (length < PAYLOAD_BYTES_MIN || length > PAYLOAD_BYTES_MAX) {
     return { kind: "bad", reason: `length ${length}` };

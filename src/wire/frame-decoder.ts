@@ -4,9 +4,10 @@
  * for the frame. Frames that lie completely inside one chunk are passed on as ranges of that chunk,
  * without a copy.
  */
+import { intAt } from "./big-endian.ts";
 import { WireError } from "./wire-error.ts";
 
-/** Receives one frame: the payload is `[offset, end)` of `buffer`, valid during the call only. */
+/** Receives one frame: the payload is `[offset, end)` of `buffer`, which is never reused. */
 export type FrameHandler = (buffer: Buffer, offset: number, end: number) => void;
 
 /** An incremental decoder of int32-length-prefixed frames. */
@@ -41,7 +42,7 @@ export class FrameDecoder {
   push(chunk: Buffer, handle: FrameHandler): void {
     let offset = this.#partial === null ? 0 : this.#complete(this.#partial, chunk, handle);
     while (chunk.length - offset >= 4) {
-      const length = this.#checkLength(chunk.readInt32BE(offset));
+      const length = this.#checkLength(intAt(chunk, offset));
       const end = offset + 4 + length;
       if (end > chunk.length) break;
       offset = end;

@@ -64,9 +64,10 @@ export {
   writeForwardedRequest,
   writeLearnerInfo,
   writeQuorumPacket,
+  writeRequestPacket,
   ZAB_PROTOCOL_VERSION,
 } from "./quorum-packet.ts";
-export type { LearnerInfo, QuorumPacket } from "./quorum-packet.ts";
+export type { ForwardedRequest, LearnerInfo, QuorumPacket } from "./quorum-packet.ts";
 export type { LearnerHistory, ServerExtensions } from "./server-extensions.ts";
 export { reconfigText } from "./reconfig-txn.ts";
 export {
@@ -149,3 +150,4 @@ export {
 export type { VolumeRecord } from "./volume-record.ts";
 export { WireError } from "./wire-error.ts";
 export { formatHex, makeZxid, zxidCounter, zxidEpoch } from "./zxid.ts";
+export { intAt, setIntAt } from "./big-endian.ts";

@@ -4,6 +4,8 @@
  * cannot read past its range into the next message. The hot path reuses a reader through `reset`.
  * Every length is checked against the remaining bytes before memory is allocated.
  */
+import { intAt, longAt } from "./big-endian.ts";
+import { decodeString } from "./recent-strings.ts";
 import { WireError } from "./wire-error.ts";
 
 const emptyBuffer = Buffer.alloc(0);
@@ -11,8 +13,6 @@ const emptyBuffer = Buffer.alloc(0);
 /** A cursor over one record's bytes. All reads throw `WireError` past the end. */
 export class JuteReader {
   #buffer: Buffer;
-  /** A view of the same bytes, created for the first 64-bit integer: it reads those much faster. */
-  #view: DataView | null = null;
   #offset: number;
   #end: number;
 
@@ -24,8 +24,7 @@ export class JuteReader {
 
   /** Points the reader at `[offset, end)` of `buffer`, without copying it. */
   reset(buffer: Buffer, offset: number, end: number): this {
-    if (buffer !== this.#buffer) this.#view = null;
-    this.#buffer = buffer;
+    if (buffer !== this.#buffer) this.#buffer = buffer;
     this.#offset = offset;
     this.#end = end;
     return this;
@@ -56,19 +55,17 @@ export class JuteReader {
   }
 
   readInt(): number {
-    return this.#buffer.readInt32BE(this.#take(4));
+    return intAt(this.#buffer, this.#take(4));
   }
 
   readLong(): bigint {
-    const at = this.#take(8);
-    this.#view ??= viewOf(this.#buffer);
-    return this.#view.getBigInt64(at);
+    return longAt(this.#buffer, this.#take(8));
   }
 
   /** Reads a 64-bit integer that is known to be a time or a count; exact within ±2^53. */
   readLongNumber(): number {
     const at = this.#take(8);
-    return this.#buffer.readInt32BE(at) * 4294967296 + this.#buffer.readUInt32BE(at + 4);
+    return intAt(this.#buffer, at) * 4294967296 + (intAt(this.#buffer, at + 4) >>> 0);
   }
 
   /** Returns a view of the bytes, not a copy: it is valid as long as the underlying buffer. */
@@ -83,7 +80,7 @@ export class JuteReader {
     const length = this.#readLength("string");
     if (length < 0) return null;
     const at = this.#take(length);
-    return this.#buffer.utf8Slice(at, at + length);
+    return decodeString(this.#buffer, at, at + length);
   }
 
   /** Reads a string that must not be null; null causes a `bad-value` error. */
@@ -114,30 +111,32 @@ export class JuteReader {
     return this.#buffer.subarray(at, this.#end);
   }
 
+  // Errors are made in methods of their own, so that the others are small enough to be inlined.
+
   #readLength(what: string): number {
     const length = this.readInt();
-    if (length < -1 || length > this.remaining) {
-      throw new WireError(
-        length < -1 ? "bad-length" : "truncated",
-        `Cannot decode ${what}: length ${length}, ${this.remaining} bytes remain`,
-      );
-    }
+    if (length < -1 || length > this.remaining) throw this.#badLength(what, length);
     return length;
   }
 
   #take(bytes: number): number {
     const at = this.#offset;
-    if (at + bytes > this.#end) {
-      throw new WireError(
-        "truncated",
-        `Cannot read ${bytes} bytes at offset ${at}: ${this.remaining} bytes remain`,
-      );
-    }
+    if (at + bytes > this.#end) throw this.#truncated(bytes);
     this.#offset = at + bytes;
     return at;
   }
-}
 
-function viewOf(buffer: Buffer): DataView {
-  return new DataView(buffer.buffer, buffer.byteOffset, buffer.length);
+  #badLength(what: string, length: number): WireError {
+    return new WireError(
+      length < -1 ? "bad-length" : "truncated",
+      `Cannot decode ${what}: length ${length}, ${this.remaining} bytes remain`,
+    );
+  }
+
+  #truncated(bytes: number): WireError {
+    return new WireError(
+      "truncated",
+      `Cannot read ${bytes} bytes at offset ${this.#offset}: ${this.remaining} bytes remain`,
+    );
+  }
 }

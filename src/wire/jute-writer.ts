@@ -1,24 +1,43 @@
 /**
  * Writes jute, ZooKeeper's record encoding, into one growing buffer; the counterpart of
  * `JuteReader`. Null strings and buffers have length -1. A writer is also an output queue: a
- * connection appends replies to it during a turn, and then gets the bytes with `take`.
+ * connection appends replies to it during a turn, and then calls `sendTo`.
  */
+import { Block } from "./block-pool.ts";
 
 const INITIAL_BYTES = 512;
+/** Size of the blocks that `take` cuts its results from. */
+const TAKEN_BLOCK_BYTES = 16 * 1024;
+/** After a long message, the next one begins in a block of at most this size. */
+const EXPECTED_BYTES_MAX = 256 * 1024;
 
 /** Longest string, in UTF-16 units, for which a loop is faster than a call out of JavaScript. */
 const SHORT_UNITS_MAX = 32;
 
+const noBytes = Buffer.alloc(0);
+const noView = viewOf(noBytes);
+
+/** A socket, as far as a writer needs it. */
+export interface ByteSink {
+  /** Calls `done` at most once, and only when it no longer needs the bytes. */
+  write(bytes: Buffer, done: (error?: Error | null) => void): boolean;
+}
+
 /** An append-only byte buffer with jute's field encodings. */
 export class JuteWriter {
-  #buffer: Buffer;
+  #buffer: Buffer = noBytes;
   /** A view of the same bytes, which writes 64-bit integers many times faster than a Buffer. */
-  #view: DataView;
+  #view = noView;
+  #capacity = 0;
   #length = 0;
+  /** The block behind the buffer, unless a part of it was taken. */
+  #block: Block | undefined;
+  /** Least size of the next block. */
+  #expectedBytes: number;
 
-  constructor(capacityBytes: number = INITIAL_BYTES) {
-    this.#buffer = Buffer.allocUnsafeSlow(capacityBytes);
-    this.#view = viewOf(this.#buffer);
+  /** The writer has no memory until something is written. */
+  constructor(expectedBytes: number = INITIAL_BYTES) {
+    this.#expectedBytes = expectedBytes;
   }
 
   /** Bytes written and not yet taken. */
@@ -121,7 +140,7 @@ export class JuteWriter {
   /** Writes bytes as they are, without a length. */
   writeRaw(bytes: Buffer): void {
     const at = this.#grow(bytes.length);
-    bytes.copy(this.#buffer, at);
+    this.#buffer.set(bytes, at);
   }
 
   /** Reserves room for an int and returns its position, for `patchInt`. */
@@ -158,14 +177,27 @@ export class JuteWriter {
    */
   take(): Buffer {
     const taken = this.#buffer.subarray(0, this.#length);
-    const left = this.#buffer.length - this.#length;
-    this.#buffer =
-      left >= INITIAL_BYTES
-        ? this.#buffer.subarray(this.#length)
-        : Buffer.allocUnsafeSlow(BLOCK_BYTES);
-    this.#view = viewOf(this.#buffer);
+    if (this.#capacity - this.#length < INITIAL_BYTES) this.#use(noBytes, noView, undefined);
+    else {
+      const rest = this.#buffer.subarray(this.#length);
+      this.#use(rest, viewOf(rest), undefined);
+    }
     this.#length = 0;
+    this.#expectedBytes = TAKEN_BLOCK_BYTES;
     return taken;
+  }
+
+  /**
+   * Gives the bytes written to a socket, and returns its result. The writer is then empty and holds
+   * no memory, so that an idle connection costs none.
+   */
+  sendTo(sink: ByteSink): boolean {
+    const bytes = this.peek();
+    const done = this.#block?.release ?? ignore;
+    this.#expectedBytes = Math.min(this.#length, EXPECTED_BYTES_MAX);
+    this.#length = 0;
+    this.#use(noBytes, noView, undefined);
+    return sink.write(bytes, done);
   }
 
   /** Returns a copy of the bytes written, and empties the writer, which reuses the same block. */
@@ -179,18 +211,27 @@ export class JuteWriter {
   #grow(bytes: number): number {
     const at = this.#length;
     const needed = at + bytes;
-    if (needed > this.#buffer.length) {
-      const larger = Buffer.allocUnsafeSlow(Math.max(needed, this.#buffer.length * 2, BLOCK_BYTES));
-      this.#buffer.copy(larger, 0, 0, at);
-      this.#buffer = larger;
-      this.#view = viewOf(larger);
-    }
+    if (needed > this.#capacity) this.#enlarge(needed);
     this.#length = needed;
     return at;
   }
+
+  #enlarge(needed: number): void {
+    const block = Block.acquire(Math.max(needed, this.#capacity * 2, this.#expectedBytes));
+    if (this.#length > 0) block.bytes.set(this.peek());
+    this.#block?.release();
+    this.#use(block.bytes, block.view, block);
+  }
+
+  #use(buffer: Buffer, view: DataView, block: Block | undefined): void {
+    this.#buffer = buffer;
+    this.#view = view;
+    this.#capacity = buffer.length;
+    this.#block = block;
+  }
 }
 
-const BLOCK_BYTES = 16 * 1024;
+const ignore = (): void => undefined;
 
 function viewOf(buffer: Buffer): DataView {
   return new DataView(buffer.buffer, buffer.byteOffset, buffer.length);

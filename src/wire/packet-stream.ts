@@ -6,7 +6,7 @@
 import { JuteReader } from "./jute-reader.ts";
 import { JuteWriter } from "./jute-writer.ts";
 import { PacketType } from "./protocol.ts";
-import { quorumPacketSize, readQuorumPacket } from "./quorum-packet.ts";
+import { quorumPacketSize, quorumPacketSizeMin, readQuorumPacket } from "./quorum-packet.ts";
 import type { QuorumPacket } from "./quorum-packet.ts";
 import { SnapshotBodyDecoder, encodeSnapshotBody } from "./snapshot-body.ts";
 import type { SnapshotSink, SnapshotSource } from "./snapshot-body.ts";
@@ -14,6 +14,9 @@ import { WireError } from "./wire-error.ts";
 
 /** The text that ends a snapshot on the wire. */
 const SNAPSHOT_SIGNATURE = "BenWasHere";
+
+/** Most chunks that are kept apart, since each takes memory besides its bytes. */
+const CHUNKS_MAX = 256;
 
 /**
  * Yields the bytes after a SNAP packet: `source`, which may change while it is encoded, and the
@@ -46,7 +49,9 @@ export class PacketStream {
   readonly #handlers: PacketStreamHandlers;
   readonly #dataBytesMax: number;
   readonly #reader = new JuteReader();
-  #rest: Buffer | null = null;
+  /** The start of something incomplete, and how many bytes it lacks at least. */
+  #rest: Buffer[] = [];
+  #missingBytes = 0;
   #snapshot: { readonly taker: SnapshotTaker; readonly decoder: SnapshotBodyDecoder } | undefined;
   #isAwaitingSignature = false;
 
@@ -59,9 +64,13 @@ export class PacketStream {
   /** @throws WireError when the bytes are neither packets nor a snapshot. */
   push(chunk: Buffer): void {
     let bytes: Buffer | null = chunk;
-    if (this.#rest !== null) {
-      bytes = Buffer.concat([this.#rest, chunk]);
-      this.#rest = null;
+    if (this.#rest.length > 0) {
+      this.#rest.push(chunk);
+      this.#missingBytes -= chunk.length;
+      // A long packet is joined once, not for each of its chunks.
+      if (this.#missingBytes > 0 && this.#rest.length < CHUNKS_MAX) return;
+      bytes = Buffer.concat(this.#rest);
+      this.#rest = [];
     }
     while (bytes !== null && bytes.length > 0) bytes = this.#step(bytes);
   }
@@ -78,7 +87,7 @@ export class PacketStream {
       return rest;
     }
     const signatureBytes = 4 + SNAPSHOT_SIGNATURE.length;
-    if (bytes.length < signatureBytes) return this.#keep(bytes);
+    if (bytes.length < signatureBytes) return this.#keep(bytes, signatureBytes);
     const signature = this.#reader.reset(bytes, 0, signatureBytes).readString();
     if (signature !== SNAPSHOT_SIGNATURE) {
       throw new WireError("bad-value", "Cannot read snapshot: its signature is missing");
@@ -103,11 +112,14 @@ export class PacketStream {
         return bytes.subarray(offset);
       }
     }
-    return offset === bytes.length ? null : this.#keep(bytes.subarray(offset));
+    if (offset === bytes.length) return null;
+    const start = bytes.subarray(offset);
+    return this.#keep(start, quorumPacketSizeMin(start));
   }
 
-  #keep(bytes: Buffer): null {
-    this.#rest = bytes;
+  #keep(start: Buffer, wholeBytesMin: number): null {
+    this.#rest = [start];
+    this.#missingBytes = wholeBytesMin - start.length;
     return null;
   }
 }

@@ -4,6 +4,7 @@
  * shows where it ends. A SNAP packet is followed by a raw snapshot body, which is not a packet. The
  * packet decoder stops there and leaves the rest to the snapshot decoder.
  */
+import { intAt } from "./big-endian.ts";
 import { JuteReader } from "./jute-reader.ts";
 import { JuteWriter } from "./jute-writer.ts";
 import { PacketType } from "./protocol.ts";
@@ -44,18 +45,32 @@ export function writeQuorumPacket(writer: JuteWriter, packet: QuorumPacket): voi
   writer.writeInt(packet.type);
   writer.writeLong(packet.zxid);
   writer.writeBuffer(packet.data);
-  if (packet.authInfo === null) writer.writeInt(-1);
-  else {
-    writer.writeVector(packet.authInfo, (id) => {
-      writeId(writer, id);
-    });
-  }
+  writeIds(writer, packet.authInfo);
+}
+
+function writeIds(writer: JuteWriter, ids: readonly Id[] | null): void {
+  writer.writeInt(ids?.length ?? -1);
+  if (ids !== null) for (const id of ids) writeId(writer, id);
+}
+
+/** Writes a whole REQUEST packet, without a copy of its body in between. */
+export function writeRequestPacket(
+  writer: JuteWriter,
+  request: ForwardedRequest,
+  authInfo: readonly Id[],
+): void {
+  writer.writeInt(PacketType.request);
+  writer.writeLong(-1n);
+  const length = writer.reserveInt();
+  writeForwardedRequest(writer, request);
+  writer.patchLength(length);
+  writeIds(writer, authInfo);
 }
 
 /** Returns the offset after the length-prefixed field at `at`, or -1 if the field is incomplete. */
 function skipField(buffer: Buffer, at: number, fieldBytesMax: number): number {
   if (at + 4 > buffer.length) return -1;
-  const length = buffer.readInt32BE(at);
+  const length = intAt(buffer, at);
   if (length < -1 || length > fieldBytesMax) {
     throw new WireError(
       "bad-length",
@@ -75,7 +90,7 @@ function skipField(buffer: Buffer, at: number, fieldBytesMax: number): number {
 export function quorumPacketSize(buffer: Buffer, offset: number, dataBytesMax: number): number {
   let at = skipField(buffer, offset + 12, dataBytesMax);
   if (at < 0 || at + 4 > buffer.length) return -1;
-  const ids = buffer.readInt32BE(at);
+  const ids = intAt(buffer, at);
   at += 4;
   if (ids < -1 || ids > AUTH_IDS_MAX) {
     throw new WireError("bad-length", `Cannot decode packet: ${ids} identities`);
@@ -85,6 +100,11 @@ export function quorumPacketSize(buffer: Buffer, offset: number, dataBytesMax: n
     if (at < 0) return -1;
   }
   return at - offset;
+}
+
+/** Returns the least size of an incomplete packet that `quorumPacketSize` has accepted. */
+export function quorumPacketSizeMin(start: Buffer): number {
+  return start.length < 16 ? 20 : 20 + Math.max(0, intAt(start, 12));
 }
 
 const AUTH_IDS_MAX = 10_000;

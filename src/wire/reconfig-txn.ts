@@ -4,6 +4,7 @@
  * A reconfiguration is a SetDataTxn of `/zookeeper/config` whose header has the type `reconfig`
  * (ZooKeeper 3.5 and later).
  */
+import { intAt } from "./big-endian.ts";
 import { JuteReader } from "./jute-reader.ts";
 import { OpCode } from "./protocol.ts";
 import { WireError } from "./wire-error.ts";
@@ -19,7 +20,7 @@ const HEADER_BYTES = 32;
  * @throws WireError for a reconfiguration that cannot be decoded.
  */
 export function reconfigText(payload: Buffer): string | undefined {
-  if (payload.length < HEADER_BYTES || payload.readInt32BE(TYPE_OFFSET) !== OpCode.reconfig) {
+  if (payload.length < HEADER_BYTES || intAt(payload, TYPE_OFFSET) !== OpCode.reconfig) {
     return undefined;
   }
   const reader = new JuteReader(payload.subarray(HEADER_BYTES));

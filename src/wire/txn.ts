@@ -4,6 +4,7 @@
  * record + optional TxnDigest; PROPOSAL packets and log records carry payloads. A transaction
  * contains what to do and no checks, because the leader made all checks before.
  */
+import { longAt } from "./big-endian.ts";
 import { JuteReader } from "./jute-reader.ts";
 import type { JuteWriter } from "./jute-writer.ts";
 import { OpCode } from "./protocol.ts";
@@ -155,14 +156,17 @@ export function writeTxnHeader(writer: JuteWriter, header: TxnHeader): void {
   writer.writeInt(header.type);
 }
 
+function readPath(reader: JuteReader): string {
+  return reader.readRequiredString("transaction path");
+}
+
 function readSingleTxn(reader: JuteReader, type: number): SingleTxn {
-  const path = (): string => reader.readRequiredString("transaction path");
   switch (type) {
     case OpCode.create:
     case OpCode.create2:
       return {
         type,
-        path: path(),
+        path: readPath(reader),
         data: reader.readBuffer(),
         acl: readAcl(reader),
         ephemeral: reader.readBool(),
@@ -172,7 +176,7 @@ function readSingleTxn(reader: JuteReader, type: number): SingleTxn {
     case OpCode.createContainer:
       return {
         type,
-        path: path(),
+        path: readPath(reader),
         data: reader.readBuffer(),
         acl: readAcl(reader),
         parentCVersion: reader.readInt(),
@@ -180,7 +184,7 @@ function readSingleTxn(reader: JuteReader, type: number): SingleTxn {
     case OpCode.createTTL:
       return {
         type,
-        path: path(),
+        path: readPath(reader),
         data: reader.readBuffer(),
         acl: readAcl(reader),
         parentCVersion: reader.readInt(),
@@ -188,14 +192,14 @@ function readSingleTxn(reader: JuteReader, type: number): SingleTxn {
       };
     case OpCode.delete:
     case OpCode.deleteContainer:
-      return { type, path: path() };
+      return { type, path: readPath(reader) };
     case OpCode.setData:
     case OpCode.reconfig:
-      return { type, path: path(), data: reader.readBuffer(), version: reader.readInt() };
+      return { type, path: readPath(reader), data: reader.readBuffer(), version: reader.readInt() };
     case OpCode.setACL:
-      return { type, path: path(), acl: readAcl(reader), version: reader.readInt() };
+      return { type, path: readPath(reader), acl: readAcl(reader), version: reader.readInt() };
     case OpCode.check:
-      return { type, path: path(), version: reader.readInt() };
+      return { type, path: readPath(reader), version: reader.readInt() };
     case OpCode.createSession:
       return { type, timeoutMs: reader.readInt() };
     case OpCode.closeSession:
@@ -208,7 +212,7 @@ function readSingleTxn(reader: JuteReader, type: number): SingleTxn {
 }
 
 function readClosedPaths(reader: JuteReader): readonly string[] | null {
-  return reader.readVector((r) => r.readRequiredString("transaction path"), 4);
+  return reader.readVector(readPath, 4);
 }
 
 /**
@@ -316,7 +320,7 @@ export function writeTxn(
   }
   if (digest === null) return;
   writer.writeInt(digest.version);
-  writer.writeLong(BigInt.asIntN(64, digest.treeDigest));
+  writer.writeLong(digest.treeDigest);
 }
 
 /** Returns the operations of a transaction that take effect: none if one of them has failed. */
@@ -330,5 +334,5 @@ export function payloadZxid(payload: Buffer): bigint {
   if (payload.length < 32) {
     throw new WireError("truncated", `Cannot read zxid: payload has ${payload.length} bytes`);
   }
-  return payload.readBigInt64BE(12);
+  return longAt(payload, 12);
 }

@@ -6,6 +6,9 @@
 /** A transaction id as a signed 64-bit integer. */
 export type Zxid = bigint;
 
+/** Splits a zxid faster than arithmetic on bigints does. */
+const halves = new DataView(new ArrayBuffer(8));
+
 export function makeZxid(epoch: number, counter: number): Zxid {
   return (BigInt(epoch) << 32n) | BigInt(counter);
 }
@@ -15,7 +18,8 @@ export function zxidEpoch(zxid: Zxid): number {
 }
 
 export function zxidCounter(zxid: Zxid): number {
-  return Number(zxid & 0xffffffffn);
+  halves.setBigInt64(0, zxid);
+  return halves.getUint32(4);
 }
 
 /** Formats a 64-bit id for people, such as "0x100000001"; negative ids are shown as unsigned. */

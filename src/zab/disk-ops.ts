@@ -2,6 +2,7 @@
  * The disk operations of a peer that are not durable yet, with the role that started each. The role
  * is kept so that a later role does not hear of operations that it did not start.
  */
+import { Fifo } from "../base/index.ts";
 import type { RoleMachine } from "./peer-context.ts";
 import type { DiskOp, Outbox } from "./ready.ts";
 
@@ -13,7 +14,7 @@ interface StartedOp {
 export class DiskOps {
   readonly #outbox: Outbox;
   /** Oldest first. */
-  #started: StartedOp[] = [];
+  readonly #started = new Fifo<StartedOp>();
   /** How many operations of the pending `Ready` are already in `#started`. */
   #recorded = 0;
 
@@ -40,18 +41,17 @@ export class DiskOps {
   }
 
   find(seq: number): DiskOp | undefined {
-    return this.#started.find(({ op }) => op.seq === seq)?.op;
+    return this.#started.slice().find(({ op }) => op.seq === seq)?.op;
   }
 
   /** Removes the operations up to `seq`, now durable, and notifies `role` of those it started. */
   persisted(seq: number, role: RoleMachine | undefined): void {
-    let count = 0;
-    for (const { op, role: starter } of this.#started) {
+    for (let next = this.#started.peek(); next !== undefined; next = this.#started.peek()) {
+      const { op, role: starter } = next;
       if (op.seq > seq) break;
-      count += 1;
+      this.#started.shift();
       if (starter !== undefined && starter === role && role.endReason === undefined)
         role.durable(op);
     }
-    this.#started.splice(0, count);
   }
 }

@@ -81,7 +81,7 @@ export class Election {
   }
 
   /** The voters of the configuration in force and of a proposed one. */
-  get #voters(): Voters {
+  #voters(): Voters {
     return this.#context.configs.voters;
   }
 
@@ -128,7 +128,7 @@ export class Election {
   receive(from: bigint, notification: Notification, nowMs: number): void {
     this.#nowMs = nowMs;
     if (this.#winner !== undefined) return;
-    const voters = this.#voters;
+    const voters = this.#voters();
     if (!voters.has(from)) {
       this.reply(from, PeerState.looking, this.#ownVote());
       return;
@@ -137,7 +137,7 @@ export class Election {
     if (!voters.has(vote.leader)) {
       // A voter that does not stand has to hear of a candidate before it can vote.
       const isAsking = vote.leader === NO_VOTE && vote.state === PeerState.looking;
-      if (isAsking && this.#hasCandidate) this.reply(from, PeerState.looking, this.#ownVote());
+      if (isAsking && this.#hasCandidate()) this.reply(from, PeerState.looking, this.#ownVote());
       return;
     }
     if (!isPlausible(vote)) {
@@ -160,7 +160,7 @@ export class Election {
     else if (canLead(this.#context) !== this.#stands) this.#beginRound();
     if (nowMs < this.#rebroadcastAtMs) return;
     // Nobody notifies a server without a vote of a decision that it missed, so it must keep asking.
-    const counts = this.#hasCandidate && this.#initial.zxid !== UNINITIALISED_ZXID;
+    const counts = this.#hasCandidate() && this.#initial.zxid !== UNINITIALISED_ZXID;
     const maxMs = counts ? timing.rebroadcastMaxMs : timing.rebroadcastMinMs * 10;
     this.#rebroadcastMs = Math.min(this.#rebroadcastMs * 2, maxMs);
     this.#broadcast();
@@ -205,8 +205,8 @@ export class Election {
   /** Brings a voter from an earlier round into this one. */
   #receiveEarlier(from: bigint, vote: Vote): void {
     // Voters answer every vote of a server without a vote. If it answered back, this would not end.
-    if (!this.#voters.has(this.#context.sid)) return;
-    if (this.#hasCandidate) this.reply(from, PeerState.looking, this.#ownVote());
+    if (!this.#voters().has(this.#context.sid)) return;
+    if (this.#hasCandidate()) this.reply(from, PeerState.looking, this.#ownVote());
     else if (this.#isBetter(vote, this.#proposal)) this.#propose(vote);
   }
 
@@ -242,8 +242,8 @@ export class Election {
   }
 
   /** Whether this server is a voter and has a candidate to vote for. */
-  get #hasCandidate(): boolean {
-    return this.#voters.has(this.#context.sid) && this.#proposal.leader !== NO_VOTE;
+  #hasCandidate(): boolean {
+    return this.#voters().has(this.#context.sid) && this.#proposal.leader !== NO_VOTE;
   }
 
   /**
@@ -252,7 +252,7 @@ export class Election {
    */
   #isBetter(a: Candidate, b: Candidate): boolean {
     if (!this.#mayLead(a.leader)) return false;
-    const isBound = !this.#stands && this.#voters.has(this.#context.sid);
+    const isBound = !this.#stands && this.#voters().has(this.#context.sid);
     if (isBound && isAhead(this.#own, a)) return false;
     return isBetter(a, b) || !this.#mayLead(b.leader);
   }
@@ -280,7 +280,7 @@ export class Election {
 
   #initialVote(): Candidate {
     const { sid } = this.#context;
-    if (!this.#voters.has(sid)) return nobody;
+    if (!this.#voters().has(sid)) return nobody;
     if (this.#own.zxid === UNINITIALISED_ZXID) return this.#own;
     const first = this.#wanted ?? this.#own;
     return first.leader === sid && !this.#stands ? nobody : first;
@@ -304,14 +304,14 @@ export class Election {
     };
     this.#decideAtMs = undefined;
     const { sid } = this.#context;
-    if (this.#voters.has(sid)) this.#votes.set(sid, this.#ownVote());
+    if (this.#voters().has(sid)) this.#votes.set(sid, this.#ownVote());
     this.#broadcast();
   }
 
   #broadcast(): void {
     const { sid } = this.#context;
     const vote = this.#ownVote();
-    for (const voter of this.#voters.sids) {
+    for (const voter of this.#voters().sids) {
       if (voter !== sid) this.reply(voter, PeerState.looking, vote);
     }
     this.#rebroadcastAtMs = this.#nowMs + this.#rebroadcastMs;

@@ -139,7 +139,7 @@ export class Follower implements RoleMachine {
     }
     if (this.#progress.hasStalled) {
       this.#end(`Joining the leader took too long, in ${this.#phase}`);
-    } else if (this.link !== undefined && this.#getsHistory && this.#handshake.takesProgress) {
+    } else if (this.link !== undefined && this.#getsHistory() && this.#handshake.takesProgress) {
       this.#progress.tell(this.link);
     }
   }
@@ -201,10 +201,10 @@ export class Follower implements RoleMachine {
 
   /** Notes progress, which counts only after the leader has begun to send its history. */
   #noteProgress(): void {
-    if (this.#getsHistory) this.#progress.note();
+    if (this.#getsHistory()) this.#progress.note();
   }
 
-  get #getsHistory(): boolean {
+  #getsHistory(): boolean {
     return this.#phase === "synchronisation" || this.#phase === "new-leader";
   }
 

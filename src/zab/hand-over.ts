@@ -145,7 +145,7 @@ export class HandOver {
   /** Returns the learner to hand over to now, or whether to wait or to give up. */
   #check(committed: bigint | undefined): Learner | "wait" | "give-up" {
     const waitedMs = this.#context.nowMs - this.#startedAtMs;
-    if (waitedMs > HAND_OVER_MS_MAX || this.#isCrowded) return "give-up";
+    if (waitedMs > HAND_OVER_MS_MAX || this.#isCrowded()) return "give-up";
     const candidates = [...this.#learners.all()].filter(
       (learner) =>
         isCandidate(learner, this.#context.configs) &&
@@ -195,7 +195,7 @@ export class HandOver {
     this.#parkedBytes = 0;
   }
 
-  get #isCrowded(): boolean {
+  #isCrowded(): boolean {
     return this.#parked.length > PARKED_MAX || this.#parkedBytes > PARKED_BYTES_MAX;
   }
 

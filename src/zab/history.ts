@@ -7,7 +7,7 @@
  * 2. Within an epoch zxids follow each other without a gap; an epoch starts at counter 1.
  * 3. `last` is the zxid of the newest entry, or of the state the history started from.
  */
-import { assert } from "../base/index.ts";
+import { Fifo, assert } from "../base/index.ts";
 import { zxidCounter, zxidEpoch } from "../wire/index.ts";
 
 /** One transaction of the history; `payload` is opaque here. */
@@ -31,8 +31,7 @@ export function follows(last: bigint, next: bigint): boolean {
 /** The newest part of a history. */
 export class History {
   readonly #limits: HistoryLimits;
-  #entries: HistoryEntry[] = [];
-  #start = 0;
+  readonly #entries = new Fifo<HistoryEntry>();
   #bytes = 0;
   #last: bigint;
   /** The zxid before the first entry, if known. A learner there lacks exactly the entries. */
@@ -54,7 +53,7 @@ export class History {
   }
 
   get size(): number {
-    return this.#entries.length - this.#start;
+    return this.#entries.length;
   }
 
   push(entry: HistoryEntry): void {
@@ -64,23 +63,19 @@ export class History {
 
   /** Drops entries above `zxid`, so that the history ends at `zxid`. */
   truncate(zxid: bigint): void {
-    let end = this.#entries.length;
-    while (end > this.#start && (this.#entries[end - 1]?.zxid ?? zxid) > zxid) end -= 1;
-    const kept = this.#entries.slice(this.#start, end);
-    if (kept.length === 0 || kept[kept.length - 1]?.zxid !== zxid) {
+    const kept = this.#entries.slice(0, this.#firstAbove(zxid));
+    if (kept.at(-1)?.zxid !== zxid) {
       this.reset(zxid);
       return;
     }
-    this.#entries = kept;
-    this.#start = 0;
-    this.#bytes = kept.reduce((sum, entry) => sum + entry.payload.length, 0);
-    this.#last = zxid;
+    this.#entries.clear();
+    this.#bytes = 0;
+    for (const entry of kept) this.#append(entry);
   }
 
   /** Restarts the history from a state at `zxid`, without any entries. */
   reset(zxid: bigint): void {
-    this.#entries = [];
-    this.#start = 0;
+    this.#entries.clear();
     this.#bytes = 0;
     this.#last = zxid;
     this.#base = zxid;
@@ -94,7 +89,7 @@ export class History {
 
   /** The lowest zxid for which `after` returns everything that follows. */
   get oldest(): bigint {
-    return this.#base ?? this.#entries[this.#start]?.zxid ?? this.#last;
+    return this.#base ?? this.#entries.peek()?.zxid ?? this.#last;
   }
 
   /** Returns the entries above `zxid`, oldest first. */
@@ -105,8 +100,8 @@ export class History {
   /** Returns the zxid of the newest entry below `zxid`, or undefined if none is in memory. */
   before(zxid: bigint): bigint | undefined {
     let index = this.#firstAbove(zxid) - 1;
-    if (index >= this.#start && this.#entries[index]?.zxid === zxid) index -= 1;
-    if (index >= this.#start) return this.#entries[index]?.zxid;
+    if (this.#entries.at(index)?.zxid === zxid) index -= 1;
+    if (index >= 0) return this.#entries.at(index)?.zxid;
     return this.#base !== undefined && this.#base < zxid ? this.#base : undefined;
   }
 
@@ -115,25 +110,20 @@ export class History {
     this.#bytes += entry.payload.length;
     this.#last = entry.zxid;
     while (this.size > this.#limits.entriesMax || this.#bytes > this.#limits.bytesMax) {
-      const dropped = this.#entries[this.#start];
+      const dropped = this.#entries.shift();
       if (dropped === undefined) break;
       this.#bytes -= dropped.payload.length;
       this.#base = dropped.zxid;
-      this.#start += 1;
-    }
-    if (this.#start > 256 && this.#start * 2 > this.#entries.length) {
-      this.#entries = this.#entries.slice(this.#start);
-      this.#start = 0;
     }
   }
 
   /** Returns the index of the first entry above `zxid`, by binary search. */
   #firstAbove(zxid: bigint): number {
-    let low = this.#start;
+    let low = 0;
     let high = this.#entries.length;
     while (low < high) {
       const middle = (low + high) >>> 1;
-      if ((this.#entries[middle]?.zxid ?? 0n) <= zxid) low = middle + 1;
+      if ((this.#entries.at(middle)?.zxid ?? 0n) <= zxid) low = middle + 1;
       else high = middle;
     }
     return low;
@@ -141,6 +131,6 @@ export class History {
 
   #indexOf(zxid: bigint): number {
     const index = this.#firstAbove(zxid) - 1;
-    return index >= this.#start && this.#entries[index]?.zxid === zxid ? index : -1;
+    return this.#entries.at(index)?.zxid === zxid ? index : -1;
   }
 }

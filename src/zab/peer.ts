@@ -182,7 +182,7 @@ export class Peer {
 
   /** Handles a connection from a learner; closes it if this server takes no learners. */
   linkAccepted(link: LinkId): void {
-    const host = this.#learnerHost;
+    const host = this.#learnerHost();
     if (host === undefined) this.#outbox.pending.closes.push(link);
     else host.linkOpened(link);
   }
@@ -206,7 +206,7 @@ export class Peer {
 
   /** Decides whether to drop a learner because so many bytes wait for its link. */
   linkOverfull(link: LinkId, queuedBytes: number): void {
-    this.#learnerHost?.linkOverfull(link, queuedBytes);
+    this.#learnerHost()?.linkOverfull(link, queuedBytes);
     this.#settle();
   }
 
@@ -217,7 +217,7 @@ export class Peer {
 
   /** Answers a lookup; `place` is undefined if the log has nothing for the learner, or too much. */
   logFound(link: LinkId, place: LogPlace | undefined): void {
-    this.#learnerHost?.logFound(link, place);
+    this.#learnerHost()?.logFound(link, place);
     this.#settle();
   }
 
@@ -277,7 +277,7 @@ export class Peer {
     return this.#outbox.take();
   }
 
-  get #learnerHost(): LearnerHost | undefined {
+  #learnerHost(): LearnerHost | undefined {
     return this.#role instanceof Leader ? this.#role : this.observerMaster;
   }
 

@@ -5,6 +5,7 @@
  * 1. The entries follow `context.history` without gaps, in order.
  * 2. The first `#loggedCount` entries have been given to the log.
  */
+import { Fifo } from "../base/index.ts";
 import { WireError, formatHex, payloadZxid } from "../wire/index.ts";
 import { follows } from "./history.ts";
 import type { HistoryEntry } from "./history.ts";
@@ -14,7 +15,7 @@ import type { PeerContext } from "./peer-context.ts";
 
 export class PendingProposals {
   readonly #context: PeerContext;
-  #entries: HistoryEntry[] = [];
+  readonly #entries = new Fifo<HistoryEntry>();
   #loggedCount = 0;
 
   constructor(context: PeerContext) {
@@ -23,7 +24,7 @@ export class PendingProposals {
 
   /** zxid of the newest entry, or of the history when there is none. */
   get newestZxid(): bigint {
-    return this.#entries[this.#entries.length - 1]?.zxid ?? this.#context.history.last;
+    return this.#entries.at(this.#entries.length - 1)?.zxid ?? this.#context.history.last;
   }
 
   /** Returns the entries that have been given to the log. */
@@ -59,7 +60,7 @@ export class PendingProposals {
    * undefined if that entry does not have `zxid`.
    */
   takeCommitted(zxid: bigint): HistoryEntry | undefined {
-    const [entry] = this.#entries;
+    const entry = this.#entries.peek();
     if (entry?.zxid !== zxid) return undefined;
     this.#log(1);
     this.#entries.shift();
@@ -69,7 +70,7 @@ export class PendingProposals {
 
   #log(count: number): void {
     while (this.#loggedCount < count) {
-      const entry = this.#entries[this.#loggedCount];
+      const entry = this.#entries.at(this.#loggedCount);
       if (entry === undefined) return;
       appendToLog(this.#context, entry);
       this.#loggedCount += 1;

@@ -9,6 +9,7 @@
  *    not committed, they are the old and the new ones, and a quorum of each is needed.
  */
 import { Fifo } from "../base/index.ts";
+import { zxidCounter } from "../wire/index.ts";
 import type { HistoryEntry } from "./history.ts";
 import type { Membership } from "./membership.ts";
 import type { PeerContext } from "./peer-context.ts";
@@ -41,7 +42,7 @@ export class Proposals {
   }
 
   entries(): HistoryEntry[] {
-    return [...this.#all()].map(({ entry }) => entry);
+    return this.#outstanding.slice().map(({ entry }) => entry);
   }
 
   add(entry: HistoryEntry, next: Membership | undefined): void {
@@ -51,9 +52,9 @@ export class Proposals {
   /** Notes that `sid` has the proposal of `zxid` on disk; an unknown zxid is ignored. */
   acknowledge(sid: bigint, zxid: bigint): void {
     const { oldest } = this;
-    if (oldest === undefined || zxid < oldest) return;
-    const proposal = this.#outstanding.at(Number(zxid - oldest));
-    if (proposal !== undefined) proposal.acks |= proposal.voters.bit(sid);
+    if (oldest === undefined) return;
+    const proposal = this.#outstanding.at(zxidCounter(zxid) - zxidCounter(oldest));
+    if (proposal?.entry.zxid === zxid) proposal.acks |= proposal.voters.bit(sid);
   }
 
   /** Returns all proposals for a voter that logs them again, and drops its acknowledgements. */
@@ -67,7 +68,7 @@ export class Proposals {
    * again.
    */
   withdraw(sid: bigint): void {
-    for (const proposal of this.#all()) proposal.acks &= ~proposal.voters.bit(sid);
+    for (const proposal of this.#outstanding.slice()) proposal.acks &= ~proposal.voters.bit(sid);
   }
 
   /**
@@ -76,7 +77,7 @@ export class Proposals {
    */
   transfer(): void {
     const { voters } = this.#context;
-    for (const proposal of this.#all()) {
+    for (const proposal of this.#outstanding.slice()) {
       const { acks, voters: before } = proposal;
       const kept = voters.sids.filter((sid) => (acks & before.bit(sid)) !== 0);
       proposal.acks = kept.reduce((mask, sid) => mask | voters.bit(sid), 0);
@@ -97,18 +98,11 @@ export class Proposals {
    */
   furthest(sids: readonly bigint[]): bigint | undefined {
     let ahead = sids;
-    for (const { voters, acks } of this.#all()) {
+    for (const { voters, acks } of this.#outstanding.slice()) {
       const further = ahead.filter((sid) => (acks & voters.bit(sid)) !== 0);
       if (further.length === 0) break;
       ahead = further;
     }
     return ahead[0];
-  }
-
-  *#all(): Iterable<Proposal> {
-    for (let index = 0; index < this.length; index++) {
-      const proposal = this.#outstanding.at(index);
-      if (proposal !== undefined) yield proposal;
-    }
   }
 }

@@ -48,7 +48,6 @@ interface Part {
 export class Voters {
   /** All servers with a vote in any of the electorates, ascending. */
   readonly sids: readonly bigint[];
-  readonly #bits = new Map<bigint, number>();
   readonly #parts: readonly Part[];
   readonly #leaders: number;
 
@@ -57,7 +56,6 @@ export class Voters {
     const all = new Set(electorates.flatMap(({ voters }) => voters));
     this.sids = [...all].sort((a, b) => (a < b ? -1 : 1));
     assert(this.sids.length >= 1 && this.sids.length <= VOTERS_MAX, "1 to 31 voters");
-    this.sids.forEach((sid, index) => this.#bits.set(sid, 1 << index));
     this.#parts = electorates.map((electorate) => this.#part(electorate, rule));
     this.#leaders = electorates.reduce((mask, { voters, config }) => {
       const able = voters.filter((sid) => config?.weights.get(sid) !== 0n);
@@ -66,7 +64,7 @@ export class Voters {
   }
 
   has(sid: bigint): boolean {
-    return this.#bits.has(sid);
+    return this.bit(sid) !== 0;
   }
 
   /** Whether `sid` has a vote with weight: a server without weight never leads. */
@@ -76,7 +74,10 @@ export class Voters {
 
   /** Returns the mask of one voter; 0 for a server without a vote, which thus never counts. */
   bit(sid: bigint): number {
-    return this.#bits.get(sid) ?? 0;
+    // Comparing a few bigints is faster than hashing one.
+    const { sids } = this;
+    for (let index = 0; index < sids.length; index++) if (sids[index] === sid) return 1 << index;
+    return 0;
   }
 
   /** Whether `mask` has a quorum of each electorate. */

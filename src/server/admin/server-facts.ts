@@ -124,21 +124,21 @@ export class ServerFacts {
 
   /** The replica; throws while the server reads its disk. */
   get replica(): Replica {
-    return this.#whole.replica;
+    return this.#whole().replica;
   }
 
   /** The members in force. */
   get members(): QuorumConfig {
-    return this.#whole.ensemble.active;
+    return this.#whole().ensemble.active;
   }
 
   /** This server's own server line, even after its removal; undefined on a standalone server. */
   get ownLine(): ServerSpec | undefined {
-    return this.#whole.ensemble.own;
+    return this.#whole().ensemble.own;
   }
 
   get clients(): ClientSide {
-    return this.#whole.clients;
+    return this.#whole().clients;
   }
 
   /** Returns the connections of `secureClientPort`, or those of the plain port. */
@@ -151,7 +151,7 @@ export class ServerFacts {
   }
 
   get metrics(): ServerParts["metrics"] {
-    return this.#whole.metrics;
+    return this.#whole().metrics;
   }
 
   /** The mode in which the server serves clients; null while it does not. */
@@ -193,7 +193,7 @@ export class ServerFacts {
 
   /** Syncs of the log that took longer than `fsync.warningthresholdms`. */
   get slowSyncCount(): number {
-    return this.#whole.storage.stats.slowSyncCount;
+    return this.#whole().storage.stats.slowSyncCount;
   }
 
   get uptimeMs(): number {
@@ -211,7 +211,7 @@ export class ServerFacts {
     return Math.round(monotonicMs + this.clock.wallMs() - this.clock.monotonicMs());
   }
 
-  get #whole(): ServerParts {
+  #whole(): ServerParts {
     if (this.#parts === undefined) throw new Error("Nothing is known while the disk is read");
     return this.#parts;
   }

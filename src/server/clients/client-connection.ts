@@ -8,6 +8,7 @@
  * whose answer comes from elsewhere (a write, a sync).
  */
 import type { Socket } from "node:net";
+import { SampledTimer } from "../../observe/index.ts";
 import { isReadOp, isWriteOp } from "../../tree/index.ts";
 import type { ReadContext, TxnResult, Watcher } from "../../tree/index.ts";
 import {
@@ -87,9 +88,8 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
   readonly #frameBytesMax: number;
   #stage: "greeting" | "connecting" | "open" | "closing" = "greeting";
   readonly #wait: RequestWait;
-  /** Requests that were answered at once, and the latency of the last one that was timed, in ms. */
-  #atOnceCount = 0;
-  #atOnceMs = 0;
+  /** Times the requests that are answered at once. */
+  readonly #timer = new SampledTimer(() => this.#gate.nowMs());
   /** Time of the client's ConnectRequest. */
   #helloAtMs = 0;
   #isNewSession = false;
@@ -191,7 +191,7 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
 
   flush(): void {
     this.isDirty = false;
-    this.activity.lastSentAtMs = this.#gate.nowMs();
+    this.activity.lastSentAtMs = this.#gate.turnMs();
     this.frames.flush();
   }
 
@@ -294,10 +294,12 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
       this.#pending.add({ xid, type, body: null, bytes, err: ErrorCode.ok });
       this.#gate.sync(this, readPathRequest(reader));
     } else if (this.#pending.length > 0) {
-      const body = Buffer.from(reader.readRest());
+      const body = reader.readRest();
       this.#pending.add({ xid, type, body, bytes, err: ErrorCode.ok });
     } else {
-      this.#answerAtOnce(xid, type, reader);
+      this.#timer.start();
+      this.#answer(xid, type, reader);
+      this.count.answered(xid, type, this.#timer.stop());
     }
   }
 
@@ -382,18 +384,6 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
       if (this.#stage !== "open") return;
     }
     this.#pending.resume();
-  }
-
-  /**
-   * Answers a request that does not have to wait. Reading the clock costs more than counting, so
-   * only one request in eight is timed. The others count with its latency.
-   */
-  #answerAtOnce(xid: number, type: number, reader: JuteReader): void {
-    const isTimed = (this.#atOnceCount++ & 7) === 0;
-    const startMs = isTimed ? this.#gate.nowMs() : 0;
-    this.#answer(xid, type, reader);
-    if (isTimed) this.#atOnceMs = this.#gate.nowMs() - startMs;
-    this.count.answered(xid, type, this.#atOnceMs);
   }
 
   /** Sends a reply without a body. */

@@ -37,6 +37,8 @@ export interface ConnectionGate<Connection> {
   /** Undefined without an audit log. */
   readonly audit?: AccessAudit | undefined;
   nowMs(): number;
+  /** Like `nowMs`, but cheaper: all inputs of a turn get one time, and so do all its replies. */
+  turnMs(): number;
   /** Handles the first frame of the connection. */
   connect(connection: Connection, request: ConnectRequest): void;
   /** Submits a write or a closeSession; the connection gets the transaction when it is applied. */

@@ -40,7 +40,7 @@ export interface FrameReceiver {
   /** Asked before each frame. After false, the frame is held until `delayed` is released. */
   admitFrame(buffer: Buffer, offset: number, end: number): boolean;
   /**
-   * Handles a frame: `[offset, end)` of `buffer`, valid during the call only.
+   * Handles a frame: `[offset, end)` of `buffer`. The bytes do not change later.
    *
    * @throws WireError when the frame cannot be read; the socket is then closed.
    */
@@ -132,7 +132,7 @@ export class FramedSocket {
   /** Sends what is in `out`. */
   flush(): void {
     if (this.out.length === 0 || this.socket.destroyed) return;
-    const isTaken = this.socket.write(this.out.take());
+    const isTaken = this.out.sendTo(this.socket);
     // No "drain" follows when the system takes the bytes at once.
     if (isTaken && this.#held.length > 0) setImmediate(() => this.#deliverHeld());
   }

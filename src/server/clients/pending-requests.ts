@@ -31,7 +31,7 @@ interface Connection extends LimitedConnection {
 
 interface Services {
   readonly limits: RequestLimits;
-  nowMs(): number;
+  turnMs(): number;
 }
 
 export class PendingRequests {
@@ -48,10 +48,10 @@ export class PendingRequests {
     return this.#requests.length;
   }
 
-  add(request: Omit<PendingRequest, "receivedAtMs">): void {
-    this.#requests.push({ ...request, receivedAtMs: this.#services.nowMs() });
+  add({ xid, type, body, bytes, err }: Omit<PendingRequest, "receivedAtMs">): void {
+    this.#requests.push({ xid, type, body, bytes, err, receivedAtMs: this.#services.turnMs() });
     if (this.#requests.length > PENDING_MAX) this.#connection.frames.hold(HoldReason.pending);
-    if (request.err === ErrorCode.ok) this.#services.limits.began(this.#connection, request.bytes);
+    if (err === ErrorCode.ok) this.#services.limits.began(this.#connection, bytes);
   }
 
   /** Returns the oldest request without removing it. */
@@ -67,7 +67,7 @@ export class PendingRequests {
   /** Counts a request as answered. New requests may arrive during the call, and follow it. */
   finish({ xid, type, bytes, err, receivedAtMs }: PendingRequest): void {
     const { limits } = this.#services;
-    this.#connection.count.answered(xid, type, this.#services.nowMs() - receivedAtMs);
+    this.#connection.count.answered(xid, type, this.#services.turnMs() - receivedAtMs);
     if (err === ErrorCode.ok) limits.finished(this.#connection, bytes);
   }
 

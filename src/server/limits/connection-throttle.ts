@@ -23,7 +23,7 @@ export class ConnectionThrottle {
   constructor(source: ConnectionThrottleSource, random: Random, nowMs: number) {
     this.#source = source;
     this.#random = random;
-    this.#tokens = this.#tokensMax;
+    this.#tokens = this.#tokensMax();
     this.#filledAtMs = nowMs;
     this.#frozenAtMs = nowMs;
   }
@@ -35,12 +35,12 @@ export class ConnectionThrottle {
 
   /** Tokens missing in the bucket. */
   get deficit(): number {
-    return this.#tokensMax - this.#tokens;
+    return this.#tokensMax() - this.#tokens;
   }
 
   /** Returns whether a session of this kind may be opened now, and takes its tokens if so. */
   admits(kind: keyof SessionWeights, nowMs: number): boolean {
-    const { tokens, weights, freezeTimeMs } = this.#settings;
+    const { tokens, weights, freezeTimeMs } = this.#settings();
     if (tokens === 0) return true;
     this.#refill(nowMs);
     if (freezeTimeMs >= 0 && this.#isDropped(nowMs)) return false;
@@ -50,7 +50,7 @@ export class ConnectionThrottle {
     return true;
   }
 
-  get #settings(): ConnectionThrottleSettings {
+  #settings(): ConnectionThrottleSettings {
     return this.#source.connectionThrottle;
   }
 
@@ -58,29 +58,29 @@ export class ConnectionThrottle {
    * Factor for the size of the bucket. The settings count global sessions, so the bucket grows with
    * the weight of a global session.
    */
-  get #scale(): number {
-    return this.#settings.weights?.global ?? 1;
+  #scale(): number {
+    return this.#settings().weights?.global ?? 1;
   }
 
-  get #tokensMax(): number {
-    return this.#settings.tokens * this.#scale;
+  #tokensMax(): number {
+    return this.#settings().tokens * this.#scale();
   }
 
   #refill(nowMs: number): void {
-    const { fillTimeMs, fillCount } = this.#settings;
+    const { fillTimeMs, fillCount } = this.#settings();
     const elapsedMs = nowMs - this.#filledAtMs;
     if (elapsedMs <= fillTimeMs) return;
-    const refill = Math.floor((elapsedMs * fillCount * this.#scale) / fillTimeMs);
-    this.#tokens = Math.min(this.#tokens + refill, this.#tokensMax);
+    const refill = Math.floor((elapsedMs * fillCount * this.#scale()) / fillTimeMs);
+    this.#tokens = Math.min(this.#tokens + refill, this.#tokensMax());
     this.#filledAtMs = nowMs;
   }
 
   #isDropped(nowMs: number): boolean {
-    const { freezeTimeMs, dropIncrease, dropDecrease, decreaseRatio } = this.#settings;
+    const { freezeTimeMs, dropIncrease, dropDecrease, decreaseRatio } = this.#settings();
     if (nowMs - this.#frozenAtMs > freezeTimeMs) {
       if (this.#tokens === 0) {
         this.#dropChance = Math.min(this.#dropChance + dropIncrease, 1);
-      } else if (this.deficit <= Math.round(this.#tokensMax * decreaseRatio)) {
+      } else if (this.deficit <= Math.round(this.#tokensMax() * decreaseRatio)) {
         this.#dropChance = Math.max(this.#dropChance - dropDecrease, 0);
       }
       this.#frozenAtMs = nowMs;

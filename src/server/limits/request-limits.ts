@@ -91,7 +91,7 @@ export class RequestLimits {
     if (this.settings.requestThrottleMax === 0) return;
     // Other held connections may have no outstanding request whose end would release them.
     for (const other of this.#held) {
-      if (this.#isFull) break;
+      if (this.#isFull()) break;
       if (!this.#mustHold(other)) this.#release(other);
     }
   }
@@ -101,13 +101,13 @@ export class RequestLimits {
     this.#held.delete(connection);
   }
 
-  get #isFull(): boolean {
+  #isFull(): boolean {
     const { requestThrottleMax } = this.settings;
     return requestThrottleMax > 0 && this.#underWay >= requestThrottleMax;
   }
 
   #mustHold(connection: LimitedConnection): boolean {
-    if (this.#isFull) return true;
+    if (this.#isFull()) return true;
     if (connection.pendingCount === 0) return false;
     return this.#underWay > Math.floor(this.#live.globalOutstandingLimit / this.#shareCount());
   }

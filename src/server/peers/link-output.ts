@@ -60,10 +60,10 @@ export class LinkOutput {
     return this.#piecesBytes + this.#writer.length + this.#socket.writableLength;
   }
 
-  /** Appends bytes; they leave with `flush`. */
-  write(bytes: Buffer): void {
-    this.#writer.writeRaw(bytes);
+  /** Returns the writer for one more packet, which leaves with `flush`. */
+  nextPacket(): JuteWriter {
     if (this.#writer.length >= PIECE_BYTES) this.#cut();
+    return this.#writer;
   }
 
   /** Sends the output so far, then `body`; anything written from now on follows the body. */
@@ -87,7 +87,8 @@ export class LinkOutput {
       this.#piecesBytes -= piece.length;
       this.#give(piece);
     }
-    if (!this.#isBlocked && this.#writer.length > 0) this.#give(this.#writer.take());
+    if (this.#isBlocked || this.#writer.length === 0) return;
+    this.#isBlocked = !this.#writer.sendTo(this.#socket);
   }
 
   /** Sends the pieces of a body. Never rejects. */

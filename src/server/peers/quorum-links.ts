@@ -6,13 +6,19 @@
 import type { LookupFunction, Socket } from "node:net";
 import type { Logger } from "../../observe/index.ts";
 import {
-  JuteWriter,
   PacketStream,
   PacketType,
   WireError,
   writeQuorumPacket,
+  writeRequestPacket,
 } from "../../wire/index.ts";
-import type { QuorumPacket, SnapshotTaker } from "../../wire/index.ts";
+import type {
+  ForwardedRequest,
+  Id,
+  JuteWriter,
+  QuorumPacket,
+  SnapshotTaker,
+} from "../../wire/index.ts";
 import type { LinkId } from "../../zab/index.ts";
 import type { Endpoint } from "../net/endpoint.ts";
 import { LinkOutput } from "./link-output.ts";
@@ -93,8 +99,6 @@ export class QuorumLinks {
   readonly #lookup: LookupFunction | undefined;
   readonly #logger: Logger;
   readonly #links = new Map<LinkId, Link>();
-  readonly #dirty = new Set<Link>();
-  readonly #scratch = new JuteWriter(4096);
   /** Inbound links have even ids, dialled ones odd. */
   #nextInbound: LinkId = 2;
 
@@ -131,16 +135,23 @@ export class QuorumLinks {
 
   /** Queues `packet` for each of `links`; it leaves with the next `flush`. */
   send(links: readonly LinkId[], packet: QuorumPacket): void {
-    this.#scratch.rewind(0);
-    writeQuorumPacket(this.#scratch, packet);
-    const bytes = this.#scratch.peek();
     for (const id of links) {
-      const link = this.#links.get(id);
-      if (link === undefined) continue;
-      link.output.write(bytes);
-      link.sentCount += 1;
-      this.#dirty.add(link);
+      const writer = this.#nextPacket(id);
+      if (writer !== undefined) writeQuorumPacket(writer, packet);
     }
+  }
+
+  /** Queues a client's request for the leader, like `send`. */
+  sendRequest(id: LinkId, request: ForwardedRequest, authInfo: readonly Id[]): void {
+    const writer = this.#nextPacket(id);
+    if (writer !== undefined) writeRequestPacket(writer, request, authInfo);
+  }
+
+  #nextPacket(id: LinkId): JuteWriter | undefined {
+    const link = this.#links.get(id);
+    if (link === undefined) return undefined;
+    link.sentCount += 1;
+    return link.output.nextPacket();
   }
 
   /**
@@ -230,8 +241,7 @@ export class QuorumLinks {
   }
 
   flush(): void {
-    for (const link of this.#dirty) link.output.flush();
-    this.#dirty.clear();
+    for (const link of this.#links.values()) link.output.flush();
   }
 
   /** @throws WireError when the learner may not have the id that it states. */
@@ -303,7 +313,6 @@ export class QuorumLinks {
     });
     socket.on("close", () => {
       this.#links.delete(id);
-      this.#dirty.delete(link);
       this.#handlers.closed(id);
     });
     return link;

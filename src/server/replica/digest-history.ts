@@ -4,6 +4,7 @@
  * entries are kept.
  */
 import type { DataTree } from "../../tree/index.ts";
+import { zxidCounter } from "../../wire/index.ts";
 
 /** The digest of the tree after the transaction `zxid`. */
 export interface DigestRecord {
@@ -11,7 +12,7 @@ export interface DigestRecord {
   readonly digest: bigint;
 }
 
-const EVERY_TRANSACTIONS = 0x7fn;
+const EVERY_TRANSACTIONS = 128;
 const RECORDS_MAX = 1024;
 
 export class DigestHistory {
@@ -19,7 +20,7 @@ export class DigestHistory {
 
   /** Records the digest of `tree` after the transaction `zxid`, if it is one of every 128. */
   applied(zxid: bigint, tree: DataTree): void {
-    if ((zxid & EVERY_TRANSACTIONS) !== 0n) return;
+    if (zxidCounter(zxid) % EVERY_TRANSACTIONS !== 0) return;
     this.#records.push({ zxid, digest: tree.digest });
     if (this.#records.length >= 2 * RECORDS_MAX) this.#records = this.#records.slice(-RECORDS_MAX);
   }

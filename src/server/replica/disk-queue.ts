@@ -56,7 +56,7 @@ export class DiskQueue {
       isFull,
       fullForMs,
       waitingBytes: this.#waitingBytes,
-      syncingForMs: this.#syncingForMs,
+      syncingForMs: this.#syncingForMs(),
     };
   }
 
@@ -70,7 +70,7 @@ export class DiskQueue {
     return this.#waitingBytes > WAITING_BYTES_MAX && this.#space.isFull;
   }
 
-  get #syncingForMs(): number {
+  #syncingForMs(): number {
     if (this.#syncingSinceMs === undefined || this.#space.isFull) return 0;
     return performance.now() - this.#syncingSinceMs;
   }

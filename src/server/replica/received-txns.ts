@@ -3,36 +3,41 @@
  * that this version cannot read closes the link. If it were logged or applied first, it could only
  * stop the server.
  */
+import { Fifo } from "../../base/index.ts";
 import { PacketType, WireError, decodeTxn, formatHex } from "../../wire/index.ts";
 import type { DecodedTxn, QuorumPacket } from "../../wire/index.ts";
+import type { HistoryEntry } from "../../zab/index.ts";
 
 export class ReceivedTxns {
-  /** Decoded transactions by payload; a payload lives until it is applied or dropped. */
-  readonly #decoded = new WeakMap<Buffer, DecodedTxn>();
+  /** The transactions that have arrived and are not applied yet, by ascending zxid. */
+  readonly #waiting = new Fifo<{ readonly payload: Buffer; readonly txn: DecodedTxn }>();
 
   /**
-   * Decodes the transaction of a packet, if there is one. Returns the packet with its own copy of
-   * the transaction, which outlives the chunk that it arrived in.
+   * Decodes the transaction of a packet, if there is one. Its bytes must not change afterwards.
    *
    * @throws WireError when the transaction cannot be read.
    */
-  receive(packet: QuorumPacket): QuorumPacket {
-    const { type, data } = packet;
-    if (data === null) return packet;
-    if (type !== PacketType.proposal && type !== PacketType.inform) return packet;
-    const payload = Buffer.from(data);
-    this.#decoded.set(payload, decode(packet.zxid, payload));
-    return { ...packet, data: payload };
+  receive({ type, zxid, data: payload }: QuorumPacket): void {
+    if (payload === null) return;
+    if (type !== PacketType.proposal && type !== PacketType.inform) return;
+    this.#waiting.push({ payload, txn: decode(zxid, payload) });
   }
 
-  /**
-   * Returns the transaction of a payload, and decodes it if it did not arrive through `receive`.
-   */
-  decoded(payload: Buffer): DecodedTxn {
-    const known = this.#decoded.get(payload);
-    if (known === undefined) return decodeTxn(payload);
-    this.#decoded.delete(payload);
-    return known;
+  /** Returns the transaction of an entry, and decodes it if it did not arrive through `receive`. */
+  decoded({ zxid, payload }: HistoryEntry): DecodedTxn {
+    const waiting = this.#waiting;
+    // Earlier transactions are never applied: they came with a snapshot, too.
+    for (let next = waiting.peek(); next !== undefined; next = waiting.peek()) {
+      if (next.payload !== payload && next.txn.header.zxid > zxid) break;
+      waiting.shift();
+      if (next.payload === payload) return next.txn;
+    }
+    return decodeTxn(payload);
+  }
+
+  /** Forgets the transactions of a leader that is no longer followed. */
+  clear(): void {
+    this.#waiting.clear();
   }
 }
 

@@ -37,9 +37,7 @@ import { ReplicatedTree } from "./replicated-tree.ts";
 import { SnapshotWriter } from "./snapshot-writer.ts";
 import { StateReplacement } from "./state-replacement.ts";
 import { writeConfigNode } from "./load-state.ts";
-
-/** Milliseconds between two turns when nothing else happens. */
-const TICK_EVERY_MS = 20;
+import { Turns } from "./turns.ts";
 
 /**
  * Bytes of transactions waiting for a learner's own disk above which it reads no more from its
@@ -51,6 +49,7 @@ export class Replica {
   readonly peer: Peer;
   readonly links: QuorumLinks;
   readonly ports: LearnerPorts;
+  readonly turns: Turns;
   readonly #options: ReplicaOptions;
   readonly #disk: DiskQueue;
   readonly #snapshots: SnapshotWriter;
@@ -60,14 +59,16 @@ export class Replica {
   readonly #replacement: StateReplacement;
   readonly #logSync: LogSync;
   #election: ElectionNetwork | undefined;
-  #isTurnDue = false;
-  #isStopped = false;
-  #timer: NodeJS.Timeout | undefined;
 
   constructor(options: ReplicaOptions, listener: ReplicaListener) {
     this.#options = options;
     this.#listener = listener;
     this.peer = options.peer;
+    this.turns = new Turns(options.clock, {
+      begin: (nowMs) => this.peer.setTime(nowMs),
+      work: (nowMs) => this.#work(nowMs),
+      flush: () => this.#flush(),
+    });
     this.#state = new ReplicatedTree(options, this.#received);
     this.#disk = new DiskQueue(options.storage, options.logger, {
       persisted: (seq) => {
@@ -129,24 +130,18 @@ export class Replica {
   }
 
   get isServing(): boolean {
-    return this.peer.isServing && !this.#isStopped;
+    return this.peer.isServing && !this.turns.isStopped;
   }
 
   /** @param election absent for a server without peers. */
   start(election: ElectionNetwork | undefined): void {
     this.#election = election;
-    this.#timer = setInterval(() => {
-      this.schedule();
-    }, TICK_EVERY_MS);
-    this.schedule();
+    this.turns.start();
   }
 
   /** Schedules a turn after the current inputs; call it before the first of them. */
   schedule(): void {
-    if (this.#isTurnDue || this.#isStopped) return;
-    this.#isTurnDue = true;
-    this.peer.setTime(this.#options.clock.monotonicMs());
-    setImmediate(this.#turn);
+    this.turns.schedule();
   }
 
   receiveNotification(from: bigint, notification: Notification): void {
@@ -176,9 +171,8 @@ export class Replica {
 
   /** Stops taking part in the ensemble; resolves when what was logged is on disk. */
   async stop(): Promise<void> {
-    if (this.#isStopped) return;
-    this.#isStopped = true;
-    clearInterval(this.#timer);
+    if (this.turns.isStopped) return;
+    this.turns.stop();
     this.#election?.close();
     this.ports.close();
     this.links.closeAll();
@@ -191,25 +185,26 @@ export class Replica {
    * Whether this server leads with a stalled disk. Other voters may have better disks, and one of
    * them will be elected, because this server waits for its disk.
    */
-  get #isStalledLeader(): boolean {
+  #isStalledLeader(): boolean {
     const { quorumEndpoint, diskStallLimitMs } = this.#options;
     if (this.peer.role !== "leading" || quorumEndpoint === undefined) return false;
     return this.#disk.condition.syncingForMs >= diskStallLimitMs;
   }
 
-  readonly #turn = (): void => {
-    this.#isTurnDue = false;
-    if (this.#isStopped) return;
+  #work(nowMs: number): void {
     if (this.#disk.isOverfull) this.peer.stepDown("The disk is full, and much waits for it");
-    if (this.#isStalledLeader) this.peer.stepDown("The disk is stalled: one write does not end");
-    this.peer.tick(this.#options.clock.monotonicMs());
+    if (this.#isStalledLeader()) this.peer.stepDown("The disk is stalled: one write does not end");
+    this.peer.tick(nowMs);
     for (let ready = this.peer.ready(); !isEmptyReady(ready); ready = this.peer.ready()) {
       this.#carryOut(ready);
     }
+  }
+
+  #flush(): void {
     this.links.flush();
     this.#judgeLinks();
     this.#listener.flush();
-  };
+  }
 
   /**
    * Limits the data that waits in memory: output for slow learners, and transactions for a
@@ -327,7 +322,7 @@ export class Replica {
 
   async #lookUp(lookup: Lookup): Promise<void> {
     const place = await this.#logSync.lookUp(lookup, this.tree);
-    if (this.#isStopped) return;
+    if (this.turns.isStopped) return;
     this.schedule();
     this.peer.logFound(lookup.link, place);
   }
@@ -358,7 +353,7 @@ export class Replica {
         this.#state.replace(tree, isSettling);
         this.#listener.treeReplaced();
       },
-      isStopped: () => this.#isStopped,
+      isStopped: () => this.turns.isStopped,
     });
   }
 
@@ -380,14 +375,15 @@ export class Replica {
       closed: (link: LinkId): void => {
         this.#replacement.linkClosed(link);
         this.#logSync.release(link);
-        if (this.#isStopped) return;
+        if (this.turns.isStopped) return;
         this.schedule();
         this.peer.linkClosed(link);
       },
       packet: (link: LinkId, packet: QuorumPacket): void => {
         this.schedule();
         metrics.notePacket(packet.type);
-        this.peer.receivePacket(link, this.#received.receive(packet));
+        if (link === this.peer.leaderLink) this.#received.receive(packet);
+        this.peer.receivePacket(link, packet);
       },
       snapshot: (link: LinkId, { zxid }: QuorumPacket): SnapshotTaker =>
         this.#replacement.receive(link, zxid, {
@@ -407,8 +403,7 @@ export class Replica {
   }
 
   #fail(error: unknown): void {
-    this.#isStopped = true;
-    clearInterval(this.#timer);
+    this.turns.stop();
     this.ports.close();
     this.links.closeAll();
     this.#election?.close();

@@ -82,7 +82,7 @@ export class ReplicatedTree {
 
   apply(entry: HistoryEntry): AppliedTxn {
     const own = this.#prepared.peek()?.header.zxid === entry.zxid ? this.#prepared.shift() : null;
-    const txn = this.#withClosedPaths(own ?? this.#received.decoded(entry.payload));
+    const txn = this.#withClosedPaths(own ?? this.#received.decoded(entry));
     const result = this.#tree.apply(txn.header, txn.txn);
     this.#preparer.applied(entry.zxid);
     if (!this.#isSettling) {
@@ -107,12 +107,13 @@ export class ReplicatedTree {
   }
 
   /**
-   * Drops transactions that were prepared here and not applied. They come back in another way, or
+   * Drops transactions that were prepared or received, and not applied. They come back in another way, or
    * never.
    */
   forgetProposals(): void {
     this.#preparer = new Preparer(this.#tree, this.#options.prepare);
     this.#prepared.clear();
+    this.#received.clear();
   }
 
   /**

@@ -100,16 +100,16 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
         metrics,
       },
       {
-        newestZxid: () => this.#replica.peer.newestZxid,
-        isGlobal: (sessionId) => this.#replica.tree.globalSessions.has(sessionId),
+        newestZxid: () => this.#replica().peer.newestZxid,
+        isGlobal: (sessionId) => this.#replica().tree.globalSessions.has(sessionId),
         submitSession: (sessionId, type, body) => {
-          this.#router.route({ sessionId, cxid: 0, type, body, authInfo: [] });
+          this.#router().route({ sessionId, cxid: 0, type, body, authInfo: [] });
         },
         askLeader: (sessionId, timeoutMs) => {
-          this.#router.revalidate(sessionId, timeoutMs);
+          this.#router().revalidate(sessionId, timeoutMs);
         },
         sessionMoved: (sessionId, owner, before) => {
-          this.#router.sessionMoved(sessionId, owner, before);
+          this.#router().sessionMoved(sessionId, owner, before);
         },
       },
     );
@@ -139,7 +139,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
   }
 
   get lastZxid(): bigint {
-    return this.#replica.tree.lastProcessedZxid;
+    return this.#replica().tree.lastProcessedZxid;
   }
 
   /** Whether clients are served without a quorum, and so may only read. */
@@ -158,7 +158,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
 
   /** Hands the leadership over. */
   get leadership(): Leadership {
-    return this.#parts.leadership;
+    return this.#parts().leadership;
   }
 
   get localSessionCount(): number {
@@ -177,6 +177,10 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     return this.#options.clock.monotonicMs();
   }
 
+  turnMs(): number {
+    return this.#replica().turns.nowMs();
+  }
+
   // Clients
 
   add(connection: ClientConnection): void {
@@ -186,7 +190,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
 
   connect(connection: ClientConnection, request: ConnectRequest): void {
     const { isReadOnly, lastZxid } = this;
-    const state = { isServing: this.#mayServe, isReadOnly, lastZxid };
+    const state = { isServing: this.#mayServe(), isReadOnly, lastZxid };
     if (!this.#admission.admits(connection, request, state)) {
       connection.destroy();
       return;
@@ -211,7 +215,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     }
     const { sessionId, authInfo } = connection;
     const { xid: cxid, type, body } = request;
-    this.#router.route({ sessionId, cxid, type, body, authInfo });
+    this.#router().route({ sessionId, cxid, type, body, authInfo });
   }
 
   endLocal(connection: ClientConnection): void {
@@ -219,7 +223,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
   }
 
   sync(connection: ClientConnection, path: string): void {
-    this.#router.sync(connection, path);
+    this.#router().sync(connection, path);
   }
 
   mayRead(acl: readonly Acl[], authInfo: readonly Id[]): boolean {
@@ -259,7 +263,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
 
   hasOutput(connection: ClientConnection): void {
     this.#dirty.push(connection);
-    this.#replica.schedule();
+    this.#replica().schedule();
   }
 
   closed(connection: ClientConnection): void {
@@ -281,16 +285,16 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     this.#sessions.connectionOf(clientId)?.applied(header, result);
     if (txn.type !== OpCode.closeSession) return;
     this.#sessions.ended(clientId);
-    this.#router.relay.ended(clientId);
+    this.#router().relay.ended(clientId);
   }
 
   synced(token: unknown): void {
-    this.#router.synced(token);
+    this.#router().synced(token);
   }
 
   event(event: PeerEvent): void {
     this.leadership.event(event);
-    this.#router.event(event);
+    this.#router().event(event);
     if (event.kind === "role") this.#changeRole(event);
     else if (event.kind === "learner-lost") {
       this.#options.logger.info("Learner is gone", { learner: event.sid });
@@ -298,14 +302,14 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
   }
 
   flush(): void {
-    const overdue = this.#hold.overdue(this.nowMs());
+    const overdue = this.#hold.overdue(this.turnMs());
     if (overdue === "kept") this.#dropClients();
     else if (overdue === "held") this.#hold.release();
-    if (this.#readOnly.isDue(this.#replica.peer, this.nowMs())) {
+    if (this.#readOnly.isDue(this.#replica().peer, this.turnMs())) {
       this.#options.logger.warn("Serving reads without a quorum");
       this.#sessions.begin(true);
     }
-    if (this.isReadOnly || this.#replica.isServing) this.#sessions.keep();
+    if (this.isReadOnly || this.#replica().isServing) this.#sessions.keep();
     this.accounts.keep();
     if (!this.#hold.isKeeping) this.#flushDirty();
   }
@@ -320,7 +324,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     this.#dropClients();
     this.#watches = new WatchTable();
     const { skipAcl, clickHouse } = this.#options.config;
-    this.#reads = new ReadService(this.#replica.tree, this.#watches, { skipAcl, clickHouse });
+    this.#reads = new ReadService(this.#replica().tree, this.#watches, { skipAcl, clickHouse });
   }
 
   failed(error: unknown): void {
@@ -332,21 +336,21 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
   }
 
   /** Whether this server accepts clients in its current role. */
-  get #mayServe(): boolean {
+  #mayServe(): boolean {
     const { replicated, leaderServes } = this.#options.config;
-    const isBusyLeading = replicated && !leaderServes && this.#replica.peer.role === "leading";
-    return this.#replica.isServing && !isBusyLeading;
+    const isBusyLeading = replicated && !leaderServes && this.#replica().peer.role === "leading";
+    return this.#replica().isServing && !isBusyLeading;
   }
 
-  get #replica(): Replica {
-    return this.#parts.replica;
+  #replica(): Replica {
+    return this.#parts().replica;
   }
 
-  get #router(): RequestRouter {
-    return this.#parts.router;
+  #router(): RequestRouter {
+    return this.#parts().router;
   }
 
-  get #parts(): AttachedParts {
+  #parts(): AttachedParts {
     return assertDefined(this.#attached, "a processor is attached before it is used");
   }
 
@@ -355,7 +359,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
    * in ZooKeeper.
    */
   #shareOfRequests(): number {
-    const { role, membership } = this.#replica.peer;
+    const { role, membership } = this.#replica().peer;
     return role === "observing" ? 1 : Math.max(1, membership.voters.length - 1);
   }
 
@@ -371,7 +375,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     }
     if (this.#hold.isStaleAt(epoch)) this.#dropClients();
     this.#sessions.begin(false);
-    if (role === "leading") this.#sessions.lead(this.#replica.tree.globalSessions);
+    if (role === "leading") this.#sessions.lead(this.#replica().tree.globalSessions);
     this.#sessions.resume();
     this.#hold.release();
   }
@@ -381,7 +385,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
    */
   #keepClients(): void {
     this.#flushDirty();
-    this.#hold.keep(this.nowMs(), this.#replica.peer.currentEpoch);
+    this.#hold.keep(this.nowMs(), this.#replica().peer.currentEpoch);
     this.#sessions.suspend();
     this.#options.audit?.reset();
   }

@@ -5,6 +5,7 @@
  * from the transactions that are applied.
  */
 import type { Clock } from "../../base/index.ts";
+import { SampledTimer } from "../../observe/index.ts";
 import type { Logger } from "../../observe/index.ts";
 import { isWriteOp } from "../../tree/index.ts";
 import {
@@ -16,7 +17,6 @@ import {
   WireError,
   formatHex,
   readForwardedRequest,
-  writeForwardedRequest,
 } from "../../wire/index.ts";
 import type { SessionOwner } from "../../tree/index.ts";
 import type { Id, QuorumPacket } from "../../wire/index.ts";
@@ -63,10 +63,12 @@ export class RequestRouter {
   readonly relay: ObserverRelay;
   readonly #options: RequestRouterOptions;
   readonly #ttlNodes: TtlNodeWarnings;
+  readonly #prepareTimer: SampledTimer;
 
   constructor(options: RequestRouterOptions) {
     this.#options = options;
     this.#ttlNodes = new TtlNodeWarnings(options.logger);
+    this.#prepareTimer = new SampledTimer(() => options.clock.monotonicMs());
     const { replica, sessions } = options;
     this.relay = new ObserverRelay({
       replica,
@@ -95,7 +97,7 @@ export class RequestRouter {
       replica.schedule();
       return;
     }
-    if (this.#leaderLink === undefined) return;
+    if (this.#leaderLink() === undefined) return;
     replica.peer.syncSent({ token: sync });
     const body = new JuteWriter(64);
     body.writeString(path);
@@ -116,7 +118,7 @@ export class RequestRouter {
 
   sendToLeader(packet: PlainPacket, authInfo: readonly Id[] | null = null): void {
     const { replica } = this.#options;
-    const link = this.#leaderLink;
+    const link = this.#leaderLink();
     // Without a leader, all clients are being disconnected, and will ask another server.
     if (link === undefined) return;
     replica.links.send([link], { ...packet, authInfo });
@@ -154,7 +156,7 @@ export class RequestRouter {
 
   /** Asks the leader whether a session may be resumed here. */
   revalidate(sessionId: bigint, timeoutMs: number): void {
-    if (this.#leaderLink === undefined) return;
+    if (this.#leaderLink() === undefined) return;
     this.relay.asked(sessionId, HERE);
     const data = new JuteWriter(16);
     data.writeLong(sessionId);
@@ -165,7 +167,7 @@ export class RequestRouter {
   /** Handles the leader's answer to a revalidation. */
   #revalidated(packet: QuorumPacket): void {
     const { data } = packet;
-    const link = this.#leaderLink;
+    const link = this.#leaderLink();
     if (data === null || link === undefined) return;
     try {
       if (!this.relay.answered(packet, data)) this.#options.sessions.revalidated(data);
@@ -187,7 +189,7 @@ export class RequestRouter {
   }
 
   /** The link to the leader; undefined unless this server is a learner in service. */
-  get #leaderLink(): LinkId | undefined {
+  #leaderLink(): LinkId | undefined {
     const { replica } = this.#options;
     return replica.isServing ? replica.peer.leaderLink : undefined;
   }
@@ -228,10 +230,12 @@ export class RequestRouter {
     return true;
   }
 
-  #forward({ sessionId, cxid, type, body, authInfo }: Submission): void {
-    const data = new JuteWriter(16 + body.length);
-    writeForwardedRequest(data, { sessionId, cxid, type, body });
-    this.sendToLeader({ type: PacketType.request, zxid: -1n, data: data.take() }, authInfo);
+  #forward(submission: Submission): void {
+    const { replica } = this.#options;
+    const link = this.#leaderLink();
+    if (link === undefined) return;
+    replica.links.sendRequest(link, submission, submission.authInfo);
+    replica.schedule();
   }
 
   /** Makes a transaction of a request, and proposes it. */
@@ -256,12 +260,12 @@ export class RequestRouter {
       ? ErrorCode.sessionMoved
       : sessions.admit(sessionId, type, owner, body);
     const { preparer } = replica;
-    const startMs = clock.monotonicMs();
+    this.#prepareTimer.start();
     const prepared =
       err === ErrorCode.ok ? preparer.prepare(request) : preparer.refuse(request, err);
-    metrics.prepareMs.add(clock.monotonicMs() - startMs);
+    metrics.prepareMs.add(this.#prepareTimer.stop());
     replica.propose(prepared);
-    this.#ttlNodes.proposed(prepared.txn, leader.learners());
+    this.#ttlNodes.proposed(prepared.txn, leader);
   }
 
   #receiveAsLeader(link: LinkId, packet: QuorumPacket): void {
@@ -273,11 +277,11 @@ export class RequestRouter {
       replica.links.send([link], { ...answer, authInfo: null });
       return;
     }
-    const request = readForwardedRequest(new JuteReader(packet.data));
-    if (request.type === OpCode.sync) {
+    const { sessionId, cxid, type, body } = readForwardedRequest(new JuteReader(packet.data));
+    if (type === OpCode.sync) {
       replica.peer.leader?.syncLearner(link);
-    } else if (isWriteOp(request.type, true) || isSessionOp(request.type)) {
-      this.#lead({ ...request, authInfo: packet.authInfo ?? [] }, link);
+    } else if (isWriteOp(type, true) || isSessionOp(type)) {
+      this.#lead({ sessionId, cxid, type, body, authInfo: packet.authInfo ?? [] }, link);
     }
   }
 

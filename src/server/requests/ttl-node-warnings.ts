@@ -36,10 +36,10 @@ export class TtlNodeWarnings {
     this.#logger = logger;
   }
 
-  /** Handles a transaction that was proposed to `learners`. */
-  proposed(txn: Txn, learners: Iterable<Learner>): void {
+  /** Handles a transaction that the leader has proposed. */
+  proposed(txn: Txn, leader: { learners(): Iterable<Learner> }): void {
     if (!makesTtlNode(txn)) return;
-    for (const { sid, knowsHandOver } of learners) {
+    for (const { sid, knowsHandOver } of leader.learners()) {
       if (knowsHandOver || this.#told.has(sid)) continue;
       this.#told.add(sid);
       const message =

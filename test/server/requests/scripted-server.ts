@@ -24,14 +24,13 @@ import {
   Xid,
   errorCodeName,
   readConnectResponse,
-  readForwardedRequest,
   readReplyHeader,
   sessionPassword,
   writeConnectRequest,
   writeReadRequest,
   writeSetDataRequest,
 } from "../../../src/wire/index.ts";
-import type { QuorumPacket } from "../../../src/wire/index.ts";
+import type { ForwardedRequest, Id, QuorumPacket } from "../../../src/wire/index.ts";
 
 const CONFIG = "dataDir=/data\nclientPort=2181\ntickTime=2000\n";
 /** The super user is `super:test`. */
@@ -48,7 +47,7 @@ export class ScriptedServer {
   readonly processor: RequestProcessor;
   /** The packets for the leader, oldest first, as text. */
   readonly sent: string[] = [];
-  readonly #requests: QuorumPacket[] = [];
+  readonly #requests: (ForwardedRequest & { authInfo: readonly Id[] })[] = [];
   readonly #syncs: unknown[] = [];
   readonly #preparer: Preparer;
   readonly #live: LiveSettings;
@@ -101,11 +100,10 @@ export class ScriptedServer {
 
   /** The leader commits the oldest request that it was sent; this server applies it. */
   commit(): void {
-    const packet = this.#requests.shift();
-    if (!packet?.data) throw new Error("The leader has no request to commit");
-    const request = readForwardedRequest(new JuteReader(packet.data));
+    const request = this.#requests.shift();
+    if (request === undefined) throw new Error("The leader has no request to commit");
     this.#lastZxid += 1n;
-    const context = { zxid: this.#lastZxid, timeMs: this.#nowMs, authInfo: packet.authInfo ?? [] };
+    const context = { zxid: this.#lastZxid, timeMs: this.#nowMs };
     const prepared = this.#preparer.prepare({ ...request, ...context });
     const result = this.tree.apply(prepared.header, prepared.txn);
     this.#preparer.applied(prepared.header.zxid);
@@ -148,23 +146,17 @@ export class ScriptedServer {
     Object.defineProperty(peer, "newestZxid", { get: () => this.#lastZxid });
     const links = {
       send: (_links: readonly number[], packet: QuorumPacket) => {
-        this.#record(packet);
+        this.sent.push(nameOf(PacketType, packet.type));
+      },
+      sendRequest: (_link: number, request: ForwardedRequest, authInfo: readonly Id[]) => {
+        this.sent.push(`request ${nameOf(OpCode, request.type)}`);
+        // A sync is answered in its own way, and is no transaction.
+        if (request.type !== OpCode.sync) this.#requests.push({ ...request, authInfo });
       },
     };
-    const parts = { tree, peer, links, isServing: true, requestBytesMax: 1_000_000 };
+    const turns = { nowMs: () => this.processor.nowMs() };
+    const parts = { tree, peer, links, turns, isServing: true, requestBytesMax: 1_000_000 };
     return { ...parts, schedule: () => undefined } as unknown as Replica;
-  }
-
-  #record(packet: QuorumPacket): void {
-    const name = nameOf(PacketType, packet.type);
-    if (packet.type !== PacketType.request || packet.data === null) {
-      this.sent.push(name);
-      return;
-    }
-    const { type } = readForwardedRequest(new JuteReader(packet.data));
-    this.sent.push(`${name} ${nameOf(OpCode, type)}`);
-    // A sync is answered in its own way, and is no transaction.
-    if (type !== OpCode.sync) this.#requests.push({ ...packet, data: Buffer.from(packet.data) });
   }
 }
 

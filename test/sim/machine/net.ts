@@ -69,12 +69,13 @@ export class Socket extends EventEmitter implements StreamEnd {
     this.#port = port;
   }
 
-  write(bytes: Buffer): boolean {
+  write(bytes: Buffer, done?: () => void): boolean {
     if (this.destroyed || this.#port === undefined) return false;
     this.bytesWritten += bytes.length;
     this.#lastActiveMs = this.#nowMs;
-    // No copy is needed, because writers do not reuse the bytes that they have written.
-    this.#port.write(bytes);
+    // Only a writer that asks for the end of a write uses its bytes again.
+    this.#port.write(done === undefined ? bytes : Buffer.from(bytes));
+    done?.();
     return this.#port.writableLength < highWaterMark;
   }
 

@@ -1,0 +1,24 @@
+/**
+ * Big-endian integers in a buffer, for callers that have checked the range. The methods of Buffer
+ * check it again, and take five times as long for 64 bits.
+ */
+
+const scratch = new DataView(new ArrayBuffer(8));
+
+export function intAt(bytes: Uint8Array, at: number): number {
+  return (bytes[at]! << 24) | (bytes[at + 1]! << 16) | (bytes[at + 2]! << 8) | bytes[at + 3]!;
+}
+
+export function longAt(bytes: Uint8Array, at: number): bigint {
+  scratch.setInt32(0, intAt(bytes, at));
+  scratch.setInt32(4, intAt(bytes, at + 4));
+  return scratch.getBigInt64(0);
+}
+
+/** Stores the low 32 bits of `value`. */
+export function setIntAt(bytes: Uint8Array, at: number, value: number): void {
+  bytes[at] = value >>> 24;
+  bytes[at + 1] = value >>> 16;
+  bytes[at + 2] = value >>> 8;
+  bytes[at + 3] = value;
+}
