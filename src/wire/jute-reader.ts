@@ -83,6 +83,13 @@ export class JuteReader {
     return decodeString(this.#buffer, at, at + length);
   }
 
+  /** Passes the bytes of a string to `target`, without decoding them. Null counts as empty. */
+  readStringInto<T>(target: { setBytes(source: Buffer, from: number, to: number): T }): T {
+    const length = Math.max(0, this.#readLength("string"));
+    const at = this.#take(length);
+    return target.setBytes(this.#buffer, at, at + length);
+  }
+
   /** Reads a string that must not be null; null causes a `bad-value` error. */
   readRequiredString(what: string): string {
     const value = this.readString();

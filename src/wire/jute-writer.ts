@@ -80,6 +80,34 @@ export class JuteWriter {
     this.#view.setInt32(at + 4, source.getInt32(offset + 4));
   }
 
+  /** Appends `bytes` bytes, which the caller must fill: they end at `length` in the view. */
+  reserve(bytes: number): DataView {
+    this.#grow(bytes);
+    return this.#view;
+  }
+
+  /** Copies `[from, to)` of `source`, without a length. */
+  writeBytesOf(source: DataView, from: number, to: number): void {
+    const count = to - from;
+    const at = this.#grow(count);
+    // A loop is faster for a few bytes, because it needs no second view of them.
+    if (count > 256) {
+      this.#buffer.set(new Uint8Array(source.buffer, source.byteOffset + from, count), at);
+      return;
+    }
+    const view = this.#view;
+    if (count < 8) {
+      for (let done = 0; done < count; done++)
+        view.setUint8(at + done, source.getUint8(from + done));
+      return;
+    }
+    // Optimised code makes no bigints here. The last step overlaps the one before it.
+    for (let done = 0; done < count - 8; done += 8) {
+      view.setBigInt64(at + done, source.getBigInt64(from + done, true), true);
+    }
+    view.setBigInt64(at + count - 8, source.getBigInt64(to - 8, true), true);
+  }
+
   writeBuffer(value: Buffer | null): void {
     if (value === null) {
       this.writeInt(-1);

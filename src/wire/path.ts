@@ -51,7 +51,9 @@ export function isValidPath(path: string): boolean {
 
 /** Returns the path of the parent: "/" for a top-level node. Undefined behaviour for "/" itself. */
 export function parentPath(path: string): string {
-  const at = path.lastIndexOf("/");
+  // `lastIndexOf` would cost a call out of JavaScript.
+  let at = path.length - 1;
+  while (at > 0 && path.charCodeAt(at) !== SLASH) at--;
   return at <= 0 ? "/" : path.slice(0, at);
 }
 
