@@ -63,7 +63,7 @@ function takeSubtree(tree: DataTree, root: string): Pick<Subtree, "nodes" | "eph
       // A counter that has passed its end is negative; it has the same lower bits.
       counter: node.cversion & 0x7fffffff,
     });
-    for (const child of node.childPaths ?? []) {
+    for (const child of node.childPaths) {
       places.push(placeIn(root, child) ?? "");
     }
   }

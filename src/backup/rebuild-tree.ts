@@ -2,12 +2,12 @@
  * Rebuilds the tree of a moment from an archive. After each transaction the tree must have the
  * digest that the leader computed, so nothing damaged or missing goes unnoticed.
  */
-import { createHash } from "node:crypto";
+import { createHash, randomBytes } from "node:crypto";
 import type { Hash } from "node:crypto";
 import { createZstdDecompress } from "node:zlib";
 import { pipeline } from "node:stream/promises";
 import { SnapshotFileDecoder, isNextZxid } from "../storage/index.ts";
-import { TreeRecovery } from "../tree/index.ts";
+import { TreeRecovery, setHashSecret } from "../tree/index.ts";
 import type { DataTree } from "../tree/index.ts";
 import { JuteReader, formatHex, readTxnHeader, zxidCounter } from "../wire/index.ts";
 import { BackupError } from "./backup-error.ts";
@@ -69,6 +69,7 @@ export async function rebuildTree(
 
 /** Reads a base, and checks the checksums of its parts. */
 async function readBase(store: ArchiveStore, base: Manifest): Promise<TreeRecovery> {
+  setHashSecret(randomBytes(8));
   const recovery = new TreeRecovery();
   const loading = recovery.beginSnapshot();
   const decoder = new SnapshotFileDecoder(loading.sink);

@@ -102,7 +102,7 @@ export class AclTable {
   }
 }
 
-function isOpen(acl: readonly Acl[]): boolean {
+export function isOpen(acl: readonly Acl[]): boolean {
   if (acl === openAcl) return true;
   if (acl.length !== 1) return false;
   const { perms, id } = acl[0]!;

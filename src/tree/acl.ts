@@ -3,7 +3,9 @@
  * `ZooKeeperServer.checkACL`, `PrepRequestProcessor.fixupACL` and the authentication providers).
  * Clients are authenticated elsewhere; this file only compares identities.
  */
+import { openAcl } from "../wire/index.ts";
 import type { Acl, Id } from "../wire/index.ts";
+import { isOpen } from "./acl-table.ts";
 import { isDistinguishedName } from "./distinguished-name.ts";
 import { addressMatches, isAddressRange } from "./ip-address.ts";
 import { isTokenSubject, isUriId } from "./workload-ids.ts";
@@ -59,8 +61,9 @@ export function fixAcl(
   acl: readonly Acl[] | null,
   authInfo: readonly Id[],
   schemes: ReadonlySet<string> = defaultAclSchemes,
-): Acl[] | null {
+): readonly Acl[] | null {
   if (acl === null || acl.length === 0) return null;
+  if (isOpen(acl)) return openAcl;
   const fixed: Acl[] = [];
   let own: Id[] | undefined;
   for (const entry of withoutDuplicates(acl)) {

@@ -7,6 +7,10 @@
 
 const tables = buildTables();
 
+/** For a few bytes, a copy costs less than a new view. */
+const scratch = new Uint8Array(2048);
+const scratchView = new DataView(scratch.buffer);
+
 /** The state before the first byte. */
 export const CRC32_INITIAL = -1;
 
@@ -17,24 +21,42 @@ export function crc32Finish(state: number): number {
 
 /** Returns the state after the bytes `[from, to)`. */
 export function crc32Update(state: number, bytes: Uint8Array, from: number, to: number): number {
-  const table = tables;
-  let crc = state;
+  const count = to - from;
+  if (count > scratch.length || count !== bytes.length) {
+    return crc32UpdateView(
+      state,
+      new DataView(bytes.buffer, bytes.byteOffset + from, count),
+      0,
+      count,
+    );
+  }
+  scratch.set(bytes);
+  return crc32UpdateView(state, scratchView, 0, count);
+}
+
+/** Like `crc32Update`, for a view. */
+export function crc32UpdateView(state: number, view: DataView, from: number, to: number): number {
+  let crc = state | 0;
   let at = from;
   for (; to - at >= 8; at += 8) {
-    const low =
-      crc ^ (bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24));
-    crc =
-      table[0x700 | (low & 0xff)]! ^
-      table[0x600 | ((low >>> 8) & 0xff)]! ^
-      table[0x500 | ((low >>> 16) & 0xff)]! ^
-      table[0x400 | (low >>> 24)]! ^
-      table[0x300 | bytes[at + 4]!]! ^
-      table[0x200 | bytes[at + 5]!]! ^
-      table[0x100 | bytes[at + 6]!]! ^
-      table[bytes[at + 7]!]!;
+    crc = effectOf(crc ^ view.getInt32(at, true), 0x400) ^ effectOf(view.getInt32(at + 4, true), 0);
   }
-  for (; at < to; at++) crc = (crc >>> 8) ^ table[(crc ^ bytes[at]!) & 0xff]!;
+  if (to - at >= 4) {
+    crc = effectOf(crc ^ view.getInt32(at, true), 0);
+    at += 4;
+  }
+  for (; at < to; at++) crc = (crc >>> 8) ^ tables[(crc ^ view.getUint8(at)) & 0xff]!;
   return crc;
+}
+
+/** Returns the effect of a little-endian word, by the four tables from the offset `first` on. */
+function effectOf(word: number, first: number): number {
+  return (
+    tables[first + 0x300 + (word & 0xff)]! ^
+    tables[first + 0x200 + ((word >>> 8) & 0xff)]! ^
+    tables[first + 0x100 + ((word >>> 16) & 0xff)]! ^
+    tables[first + (word >>> 24)]!
+  );
 }
 
 /** Returns the state after the UTF-8 bytes of `text`. */

@@ -24,6 +24,7 @@ import type {
   TxnDigest,
   TxnHeader,
 } from "../wire/index.ts";
+import { OPEN_ACL_INDEX } from "./acl-table.ts";
 import { DIGEST_VERSION } from "./digest.ts";
 import type { TreeDigest } from "./digest.ts";
 import { ownerOf } from "./create-mode.ts";
@@ -33,10 +34,12 @@ import { NodeRestorer } from "./node-restorer.ts";
 import { nodeKind } from "./node-kind.ts";
 import type { NodeKind } from "./node-kind.ts";
 import { NodeStore } from "./node-store.ts";
-import type { ChangeStamp, TreeListener } from "./node-store.ts";
+import type { TreeListener } from "./node-store.ts";
+import type { NodeTable } from "./node-table.ts";
 import { publicPerms } from "./open-nodes.ts";
 import type { OpenNodes } from "./open-nodes.ts";
 import type { Quotas } from "./quotas.ts";
+import type { ChangeStamp } from "./stat-row.ts";
 import { statOf } from "./znode.ts";
 import type { ZNode } from "./znode.ts";
 
@@ -110,7 +113,7 @@ export class DataTree implements SnapshotSource {
 
   /** Number of nodes as ZooKeeper counts them: the root counts twice. */
   get nodeCount(): number {
-    return this.#store.nodes.size;
+    return this.#store.nodes.size + 1;
   }
 
   /** The nodes that are open to everybody, without a walk through the tree. */
@@ -139,6 +142,11 @@ export class DataTree implements SnapshotSource {
   /** The running sum behind `digest`. */
   get digestSum(): TreeDigest {
     return this.#store.digest;
+  }
+
+  /** The nodes, for reading only. */
+  get table(): NodeTable {
+    return this.#store.nodes;
   }
 
   /** Quotas, and how much of them is used. */
@@ -176,17 +184,8 @@ export class DataTree implements SnapshotSource {
 
   /** Returns the number of nodes below `path`, at any depth. */
   descendantCount(path: string): number {
-    const start = this.getNode(path);
-    if (start === undefined) return 0;
     let count = 0;
-    const pending = [start];
-    for (let node = pending.pop(); node !== undefined; node = pending.pop()) {
-      count += node.childCount;
-      for (const childPath of node.childPaths ?? []) {
-        const child = this.getNode(childPath);
-        if (child !== undefined && child.childCount > 0) pending.push(child);
-      }
-    }
+    for (const node of this.table.walk(path)) count += node.childCount;
     return count;
   }
 
@@ -252,8 +251,8 @@ export class DataTree implements SnapshotSource {
   }
 
   #setData(header: TxnHeader, { path, data, version }: SetDataTxn): TxnResult {
-    const err = this.#store.setData(path, data, version, header);
-    return err === 0 ? { err, stat: this.#statAt(path) } : { err };
+    const node = this.#store.setData(path, data, version, header);
+    return node === undefined ? { err: ErrorCode.noNode } : { err: 0, stat: statOf(node) };
   }
 
   #create(header: TxnHeader, txn: AnyCreateTxn): { err: number; path: string } {
@@ -325,19 +324,14 @@ export class DataTree implements SnapshotSource {
    * The caller must write each node down before it takes the next step.
    */
   *nodes(): IterableIterator<SnapshotNode> {
-    const walk = [[""].values()];
-    for (let level = walk.at(-1); level !== undefined; level = walk.at(-1)) {
-      const next = level.next();
-      if (next.done === true) {
-        walk.pop();
-        continue;
-      }
-      const path = next.value;
-      const node = this.getNode(path);
-      if (node === undefined) continue;
-      if (node.childPaths !== null) walk.push(Array.from(node.childPaths).values());
-      yield { path, data: node.data, aclIndex: node.aclIndex, stat: node };
+    for (const node of this.table.walk("/")) {
+      yield { path: node.path, data: node.data, aclIndex: node.aclIndex, stat: node };
     }
+  }
+
+  /** Part of `SnapshotSource`. */
+  encodableNodes(): Iterable<ZNode> {
+    return this.table.walk("/");
   }
 
   /**
@@ -363,7 +357,7 @@ export class DataTree implements SnapshotSource {
       },
     };
     const finish = (lastProcessedZxid: bigint): DataTree => {
-      if (!store.nodes.has("/")) {
+      if (store.nodes.size === 0) {
         throw new WireError("bad-value", "Cannot restore snapshot: it has no root node");
       }
       store.acls.purgeUnused();
@@ -377,9 +371,7 @@ export class DataTree implements SnapshotSource {
 
   #insertEmpty(path: string, parent: ZNode | null): ZNode {
     const data = Buffer.alloc(0);
-    const node = this.#store.newNode(path, emptyStat, data);
-    this.#store.insert(path, parent, node);
-    return node;
+    return this.#store.insert(parent, { path, data, aclIndex: OPEN_ACL_INDEX, stat: emptyStat });
   }
 
   #insertConfig(zookeeper: ZNode): void {

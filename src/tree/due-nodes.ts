@@ -24,10 +24,10 @@ export function isTtlNode({ kind }: { readonly kind: NodeKind }): boolean {
  *
  * @param unusedMsMax how long a container may wait for its first child, in ms; 0 means forever.
  */
-export function isDue(node: Mortal, nowMs: number, unusedMsMax: number): boolean {
+export function isDue(node: Mortal, nowMs: number, unusedMsMax: number, kind = node.kind): boolean {
   if (node.childCount > 0) return false;
   const ageMs = nowMs - node.mtimeMs;
-  switch (node.kind ?? nodeKind(node.ephemeralOwner)) {
+  switch (kind ?? nodeKind(node.ephemeralOwner)) {
     case NodeKind.container:
       return node.cversion > 0 || (unusedMsMax !== 0 && ageMs > unusedMsMax);
     case NodeKind.ttl:

@@ -16,8 +16,8 @@ import type {
 } from "../wire/index.ts";
 import { failure } from "./failures.ts";
 import { KeeperMark } from "./keeper-results.ts";
-import { visibleOwner } from "./node-kind.ts";
-import type { PendingNode } from "./pending-changes.ts";
+import type { PendingNode } from "./pending-node.ts";
+import { statOf } from "./znode.ts";
 
 /** Most bytes that the paths of one recursive removal may take: it must fit in a transaction. */
 const REMOVAL_BYTES_MAX = 512 * 1024;
@@ -116,12 +116,7 @@ function checkOp(
 
 /** Whether all fields of the node's stat match `wanted`; -1 matches any value. */
 function hasStat(node: PendingNode, wanted: Stat): boolean {
-  const actual: Stat = {
-    ...node,
-    cversion: (node.cversion * 2 - node.childCount) | 0,
-    ephemeralOwner: visibleOwner(node.ephemeralOwner),
-    numChildren: node.childCount,
-  };
+  const actual = statOf(node);
   return (Object.keys(wanted) as (keyof Stat)[]).every(
     (field) => Number(wanted[field]) === -1 || wanted[field] === actual[field],
   );

@@ -5,11 +5,12 @@
  */
 import { ErrorCode, KeeperOpCode, ListType, Perms, baseName } from "../wire/index.ts";
 import type { JuteReader, JuteWriter } from "../wire/index.ts";
+import { OPEN_ACL_INDEX } from "./acl-table.ts";
 import type { DataTree } from "./data-tree.ts";
 import { NodeKind } from "./node-kind.ts";
-import { newStat } from "./node-store.ts";
-import { StatPages } from "./stat-pages.ts";
-import { ZNode, writeNodeStat } from "./znode.ts";
+import { NodeTable } from "./node-table.ts";
+import { writeNodeStat } from "./znode.ts";
+import type { ZNode } from "./znode.ts";
 
 /** ClickHouse's numbers of the supported features; 5, watches in multiRead, is not supported. */
 const features: readonly number[] = [0, 1, 2, 3, 4, 6, 7, 8, 9, 10];
@@ -19,22 +20,18 @@ const FEATURE_COUNT = 11;
 const API_VERSION = "2";
 
 /** Returns the nodes that describe the server's features, by path. */
-export function keeperNodes(): ReadonlyMap<string, ZNode> {
+export function keeperNodes(): NodeTable {
   const flags = Buffer.alloc(Math.ceil(FEATURE_COUNT / 8));
   for (const feature of features) {
     const at = Math.floor(feature / 8);
     flags.writeUInt8(flags.readUInt8(at) | (0x80 >> (feature % 8)), at);
   }
-  const pages = new StatPages();
-  const stat = newStat(0n, { zxid: 0n, timeMs: 0 });
-  const nodeWith = (data: Buffer): ZNode => new ZNode(pages, stat, data, 0);
-  const folder = nodeWith(Buffer.alloc(0));
-  folder.childPaths = new Set(["/keeper/api_version", "/keeper/feature_flags"]);
-  return new Map([
-    ["/keeper", folder],
-    ["/keeper/api_version", nodeWith(Buffer.from(API_VERSION))],
-    ["/keeper/feature_flags", nodeWith(flags)],
-  ]);
+  const table = new NodeTable();
+  const folder = table.add("/keeper", table.add("/", null, null), Buffer.alloc(0));
+  table.add("/keeper/api_version", folder, Buffer.from(API_VERSION));
+  table.add("/keeper/feature_flags", folder, flags);
+  for (const node of table.walk("/")) node.aclIndex = OPEN_ACL_INDEX;
+  return table;
 }
 
 /** The parts of the server that the reads use. */
@@ -62,22 +59,22 @@ export function serveKeeperRead(
   const node = reading.tree.getNode(path);
   if (node === undefined) return ErrorCode.noNode;
   if (!reading.mayRead(node, Perms.read)) return ErrorCode.noAuth;
-  const children = childrenOf(reading.tree, node);
+  const { children } = node;
   // Details about the children are only for clients that may read all of them.
   const isRevealing = withStats || withData || listType !== ListType.all;
-  if (isRevealing && !children.every(([, child]) => reading.mayRead(child, Perms.read))) {
+  if (isRevealing && !children.every((child) => reading.mayRead(child, Perms.read))) {
     return ErrorCode.noAuth;
   }
   if (watch && !reading.watchChildren(path)) return ErrorCode.quotaExceeded;
-  const listed = children.filter(([, child]) => isListed(child, listType));
+  const listed = children.filter((child) => isListed(child, listType));
   writer.writeInt(listed.length);
-  for (const [childPath] of listed) writer.writeString(baseName(childPath));
+  for (const child of listed) writer.writeString(baseName(child.path));
   writeNodeStat(writer, node);
   if (!isDetailed) return ErrorCode.ok;
   writer.writeInt(withStats ? listed.length : 0);
-  if (withStats) for (const [, child] of listed) writeNodeStat(writer, child);
+  if (withStats) for (const child of listed) writeNodeStat(writer, child);
   writer.writeInt(withData ? listed.length : 0);
-  if (withData) for (const [, child] of listed) child.writeData(writer);
+  if (withData) for (const child of listed) child.writeData(writer);
   return ErrorCode.ok;
 }
 
@@ -94,23 +91,14 @@ function listRecursive(reader: JuteReader, writer: JuteWriter, reading: KeeperRe
     const path = found[at]!;
     const node = tree.getNode(path);
     if (node === undefined) continue;
-    for (const [childPath, child] of childrenOf(tree, node)) {
+    for (const child of node.children) {
       if (found.length > pathsMax) break;
-      if (reading.mayRead(child, Perms.read)) found.push(childPath);
+      if (reading.mayRead(child, Perms.read)) found.push(child.path);
     }
   }
   writer.writeInt(found.length - 1);
   for (let at = 1; at < found.length; at++) writer.writeString(found[at]!);
   return ErrorCode.ok;
-}
-
-function childrenOf(tree: DataTree, node: ZNode): [path: string, child: ZNode][] {
-  const children: [string, ZNode][] = [];
-  for (const path of node.childPaths ?? []) {
-    const child = tree.getNode(path);
-    if (child !== undefined) children.push([path, child]);
-  }
-  return children;
 }
 
 function isListed(child: ZNode, listType: number): boolean {

@@ -8,7 +8,7 @@
 import type { DataTree } from "./data-tree.ts";
 import { stringBytes } from "./ephemeral-index.ts";
 import { NodeKind } from "./node-kind.ts";
-import type { PendingNode } from "./pending-changes.ts";
+import type { PendingNode } from "./pending-node.ts";
 import { PendingSums } from "./pending-sums.ts";
 import type { Amount } from "./pending-sums.ts";
 import { figure } from "./quota-figures.ts";

@@ -1,8 +1,6 @@
 /**
- * Puts the nodes of a snapshot into an empty store, one after the other. Searching a map of a
- * million paths is expensive, so each node costs only one search. The restorer remembers the last
- * parent, because siblings mostly follow each other. It detects a duplicate node by the size of the
- * map.
+ * Puts the nodes of a snapshot into an empty store, one after the other. The restorer remembers the
+ * last parent, because siblings mostly follow each other.
  */
 import { WireError, parentPath } from "../wire/index.ts";
 import type { SnapshotNode } from "../wire/index.ts";
@@ -24,19 +22,16 @@ export class NodeRestorer {
    * @throws WireError if the node exists already or its parent does not; discard the store then.
    */
   restore(node: SnapshotNode): void {
-    const { path, data } = node;
+    const { path } = node;
     const parent = path === "" ? null : this.#parentOf(path);
     if (parent === undefined) {
       const problem = `"${path}" comes before its parent`;
       throw new WireError("bad-value", `Cannot restore snapshot: ${problem}`);
     }
-    const restored = this.#store.newNode(path, node.stat, data);
-    restored.aclIndex = this.#store.acls.reuse(node.aclIndex);
-    const count = this.#store.nodes.size;
-    this.#store.insert(path, parent, restored);
-    if (this.#store.nodes.size === count) {
+    if (this.#store.nodes.get(path) !== undefined) {
       throw new WireError("bad-value", `Cannot restore snapshot: "${path}" occurs twice`);
     }
+    this.#store.insert(parent, node);
   }
 
   #parentOf(path: string): ZNode | undefined {

@@ -5,18 +5,18 @@
  * transaction. After a replay of the whole log, the store equals the one that wrote the snapshot.
  * The store checks nothing: the leader did that when it prepared the transaction.
  *
- * Invariants: every node but the root is in its parent's `childPaths`, and every path there has a
- * node. `digest` is the sum of the nodes' digests, each of which is up to date. The ACL table
+ * Invariants: `digest` is the sum of the nodes' digests, each of which is up to date. The ACL table
  * counts as many uses of an index as there are nodes with it.
  */
 import { ErrorCode, EventType, parentPath } from "../wire/index.ts";
-import type { Acl, StatPersisted } from "../wire/index.ts";
+import type { Acl, SnapshotNode } from "../wire/index.ts";
 import { AclTable } from "./acl-table.ts";
-import { TreeDigest, contentChecksum } from "./digest.ts";
+import { TreeDigest, UNCOUNTED, isSystemPath } from "./digest.ts";
 import { EphemeralIndex } from "./ephemeral-index.ts";
+import { NodeTable } from "./node-table.ts";
 import { Quotas } from "./quotas.ts";
-import { StatPages } from "./stat-pages.ts";
-import { ZNode } from "./znode.ts";
+import type { ChangeStamp } from "./stat-row.ts";
+import type { ZNode } from "./znode.ts";
 
 /** Receives every change in order, during `apply`. */
 export interface TreeListener {
@@ -37,18 +37,10 @@ export interface NewNode {
   readonly parentCVersion: number;
 }
 
-/** Transaction and time of a change. */
-export interface ChangeStamp {
-  readonly zxid: bigint;
-  readonly timeMs: number;
-}
-
 /** The nodes by path, and everything that is derived from them. */
 export class NodeStore {
-  /** Nodes by full path. The root is under "/" and under "", its name in snapshots. */
-  readonly nodes = new Map<string, ZNode>();
+  readonly nodes: NodeTable;
   readonly acls = new AclTable();
-  readonly #stats: StatPages;
   readonly ephemerals: EphemeralIndex;
   readonly digest = new TreeDigest();
   readonly quotas: Quotas;
@@ -57,13 +49,12 @@ export class NodeStore {
 
   /** @param reads353 see `nodeKind`. */
   constructor(reads353 = false) {
-    this.#stats = new StatPages(reads353);
+    this.nodes = new NodeTable(reads353);
     this.ephemerals = new EphemeralIndex(reads353);
     this.quotas = new Quotas({
       nodes: this.nodes,
       rewrite: (node, data) => {
-        this.#bytes += data.length - node.dataLength;
-        node.setData(data, node.contentCrc);
+        this.#bytes += this.nodes.memory.setData(node.row, data);
       },
     });
   }
@@ -94,11 +85,11 @@ export class NodeStore {
       existing.aclIndex = aclIndex;
       return ErrorCode.nodeExists;
     }
-    const stat = newStat(ephemeralOwner, stamp);
-    const created = this.newNode(path, stat, data);
+    const created = this.nodes.add(path, parent, data);
+    created.setNew(ephemeralOwner, stamp);
     created.aclIndex = aclIndex;
-    this.#add(path, parent, created);
-    this.quotas.created(path, created);
+    this.#countIn(path, created, data);
+    this.quotas.created(path, data?.length ?? 0);
     if (this.listener !== undefined) {
       const parentAcl = this.aclOf(parent);
       this.listener.changed(EventType.nodeCreated, path, stamp.zxid, this.aclOf(created));
@@ -122,8 +113,8 @@ export class NodeStore {
     const node = this.nodes.get(path);
     if (node === undefined) return ErrorCode.noNode;
     const acl = this.aclOf(node);
-    this.#removeSubtree(path, node);
-    removeChild(parent, path);
+    if (node.childCount > 0) this.#removeBelow(path);
+    this.#remove(path, parent, node);
     if (this.listener !== undefined) {
       this.listener.changed(EventType.nodeDeleted, path, zxid, acl);
       const parentAcl = this.aclOf(parent);
@@ -132,13 +123,17 @@ export class NodeStore {
     return ErrorCode.ok;
   }
 
-  /** Replaces a node's data; `version` is the new version. Returns `noNode` if there is no node. */
-  setData(path: string, data: Buffer | null, version: number, stamp: ChangeStamp): number {
-    const node = this.nodes.get(path);
-    if (node === undefined) return ErrorCode.noNode;
-    const lengthBefore = node.dataLength;
-    node.setData(data, contentChecksum(path, data));
-    const growth = node.dataLength - lengthBefore;
+  /** Replaces a node's data; `version` is the new version. Returns the node, if it exists. */
+  setData(
+    path: string,
+    data: Buffer | null,
+    version: number,
+    stamp: ChangeStamp,
+  ): ZNode | undefined {
+    const node = this.nodes.getBusy(path);
+    if (node === undefined) return undefined;
+    const growth = this.nodes.memory.setData(node.row, data);
+    this.#refreshChecksum(path, node);
     this.#bytes += growth;
     this.quotas.grew(path, growth);
     node.mtimeMs = stamp.timeMs;
@@ -146,7 +141,7 @@ export class NodeStore {
     node.version = version;
     this.#refreshDigest(node);
     this.listener?.changed(EventType.nodeDataChanged, path, stamp.zxid, this.aclOf(node));
-    return ErrorCode.ok;
+    return node;
   }
 
   /** Replaces a node's ACL; `version` is the new aversion. Returns `noNode` if there is no node. */
@@ -161,21 +156,13 @@ export class NodeStore {
     return ErrorCode.ok;
   }
 
-  /** Creates a node that has no ACL and no place in the tree yet. Copies `stat` and `data`. */
-  newNode(path: string, stat: Readonly<StatPersisted>, data: Buffer | null): ZNode {
-    return new ZNode(this.#stats, stat, data, contentChecksum(path, data));
-  }
-
-  /** Puts a node in its place unchanged, without touching its parent's stat. */
-  insert(path: string, parent: ZNode | null, node: ZNode): void {
-    if (parent !== null) {
-      this.#add(path, parent, node);
-      return;
-    }
-    this.nodes.set("", node);
-    this.nodes.set("/", node);
-    this.#bytes += 1 + node.dataLength;
-    this.#refreshDigest(node);
+  /** Puts a node at a free path unchanged, without touching its parent's stat. */
+  insert(parent: ZNode | null, { path, data, aclIndex, stat }: SnapshotNode): ZNode {
+    const node = this.nodes.add(path, parent, data);
+    node.setStat(stat);
+    node.aclIndex = this.acls.reuse(aclIndex);
+    this.#countIn(parent === null ? "/" : path, node, data);
+    return node;
   }
 
   /**
@@ -190,67 +177,40 @@ export class NodeStore {
     this.#refreshDigest(parent);
   }
 
-  #add(path: string, parent: ZNode, node: ZNode): void {
-    this.nodes.set(path, node);
-    parent.childPaths ??= new Set();
-    parent.childPaths.add(path);
-    this.ephemerals.add(path, node.ephemeralOwner);
-    this.#bytes += path.length + node.dataLength;
+  #countIn(path: string, node: ZNode, data: Buffer | null): void {
+    if (node.hasOwner && path !== "/") this.ephemerals.add(path, node.ephemeralOwner);
+    this.#bytes += path.length + (data?.length ?? 0);
+    this.#refreshChecksum(path, node);
     this.#refreshDigest(node);
   }
 
   /**
-   * Removes a node and everything below it. Only replay meets a node that still has children. They
-   * come from a later moment, and the log will create them again. If they stayed, no parent would
-   * ever list them.
+   * Removes everything below a node. Only replay deletes a node that still has children. They come
+   * from a later moment, and the log will create them again. If they stayed, no parent would ever
+   * list them.
    */
-  #removeSubtree(path: string, node: ZNode): void {
-    const paths = [path];
-    const doomed = [node];
-    for (let at = 0; at < doomed.length; at++) {
-      const base = paths[at]!;
-      const current = doomed[at]!;
-      for (const childPath of current.childPaths ?? []) {
-        const child = this.nodes.get(childPath);
-        if (child === undefined) continue;
-        paths.push(childPath);
-        doomed.push(child);
-      }
-      this.nodes.delete(base);
-      this.acls.release(current.aclIndex);
-      this.ephemerals.remove(base, current.ephemeralOwner);
-      this.#bytes -= base.length + current.dataLength;
-      this.digest.replace(current.digest, 0);
-      this.quotas.deleted(base, current);
-      current.giveBack(this.#stats);
+  #removeBelow(path: string): void {
+    for (const parent of Array.from(this.nodes.walk(path)).reverse()) {
+      for (const child of parent.children) this.#remove(child.path, parent, child);
     }
+  }
+
+  #remove(path: string, parent: ZNode, node: ZNode): void {
+    const { dataLength } = node;
+    this.acls.release(node.aclIndex);
+    if (node.hasOwner) this.ephemerals.remove(path, node.ephemeralOwner);
+    this.#bytes -= path.length + dataLength;
+    this.digest.replace(node.digest, 0);
+    this.nodes.remove(path, parent, node);
+    this.quotas.deleted(path, dataLength);
+  }
+
+  #refreshChecksum(path: string, node: ZNode): void {
+    node.contentCrc = isSystemPath(path) ? UNCOUNTED : this.nodes.memory.checksumOf(node.row);
   }
 
   #refreshDigest(node: ZNode): void {
     const before = node.digest;
     this.digest.replace(before, node.refreshDigest());
   }
-}
-
-/** Returns the stat of a new node. */
-export function newStat(ephemeralOwner: bigint, stamp: ChangeStamp): StatPersisted {
-  return {
-    czxid: stamp.zxid,
-    mzxid: stamp.zxid,
-    pzxid: stamp.zxid,
-    ctimeMs: stamp.timeMs,
-    mtimeMs: stamp.timeMs,
-    version: 0,
-    cversion: 0,
-    aversion: 0,
-    ephemeralOwner,
-  };
-}
-
-function removeChild(parent: ZNode, path: string): void {
-  const { childPaths } = parent;
-  if (childPaths === null) return;
-  childPaths.delete(path);
-  // Frees the set's memory when the last child is gone.
-  if (childPaths.size === 0) parent.childPaths = null;
 }

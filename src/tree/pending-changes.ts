@@ -8,43 +8,35 @@
  * Invariants: records are queued in zxid order. `#newest` holds the last queued record of each path
  * that has one. If the queue is empty, the future digest is the tree's.
  */
-import { assert } from "../base/index.ts";
+import { assert, assertDefined } from "../base/index.ts";
 import { parentPath } from "../wire/index.ts";
-import type { Acl, StatPersisted } from "../wire/index.ts";
+import type { Acl } from "../wire/index.ts";
 import type { DataTree } from "./data-tree.ts";
-import { TreeDigest, contentChecksum, nodeDigest } from "./digest.ts";
-import { newStat } from "./node-store.ts";
-import type { ChangeStamp, NewNode } from "./node-store.ts";
-
-/** A node as it will be after the transaction `zxid`. */
-export interface PendingNode extends StatPersisted {
-  readonly path: string;
-  zxid: bigint;
-  /** False if the transaction deletes the node. */
-  exists: boolean;
-  childCount: number;
-  acl: readonly Acl[];
-  dataLength: number;
-  contentCrc: number;
-  /** The node's share of the tree's digest, in `[0, 2^32)`. */
-  digest: number;
-}
-
-/** Zxid of a record that only copies a node of the tree. */
-const UNCHANGED = -1n;
+import { TreeDigest, contentChecksum, pathChecksum } from "./digest.ts";
+import { HashIndex } from "./hash-index.ts";
+import type { NewNode } from "./node-store.ts";
+import { PendingNode } from "./pending-node.ts";
+import { StatPages } from "./stat-pages.ts";
+import { STAT_ROW_BYTES } from "./stat-row.ts";
+import type { ChangeStamp } from "./stat-row.ts";
+import type { ZNode } from "./znode.ts";
 
 /** Number of applied records that the queue may keep before it is shortened. */
-const DEAD_RECORDS_MAX = 1024;
+const DEAD_RECORDS_MAX = 256;
 
 /** The pending changes between the tree and the future tree. */
 export class PendingChanges {
   readonly #tree: DataTree;
-  readonly #newest = new Map<string, PendingNode>();
+  readonly #rows = new StatPages(STAT_ROW_BYTES);
+  readonly #byRow: (PendingNode | undefined)[] = [undefined];
+  readonly #newest = new HashIndex<string>({
+    hasKey: (row, path) => this.#byRow[row]?.path === path,
+  });
   readonly #digest = new TreeDigest();
   #queue: PendingNode[] = [];
   #head = 0;
   /** The previous records of the paths that the current multi has changed; null outside a multi. */
-  #undo: { path: string; before: PendingNode | undefined }[] | null = null;
+  #undo: (PendingNode | undefined)[] | null = null;
   readonly #digestBefore = new TreeDigest();
 
   constructor(tree: DataTree) {
@@ -67,29 +59,25 @@ export class PendingChanges {
    * record; only the methods below do.
    */
   get(path: string): PendingNode | undefined {
-    const pending = this.#newest.get(path === "" ? "/" : path);
+    return this.#future(path === "" ? "/" : path, this.#tree.table.get(path));
+  }
+
+  /** Like `get`, with `NodeTable.getBusy`. "" is no path here. */
+  getBusy(path: string): PendingNode | undefined {
+    return path === "" ? undefined : this.#future(path, this.#tree.table.getBusy(path));
+  }
+
+  #future(path: string, node: ZNode | undefined): PendingNode | undefined {
+    const hash = node?.pathHash ?? this.#tree.table.hashOf(path);
+    const pending = this.#byRow[this.#newest.find(hash, path)];
     if (pending !== undefined) return pending.exists ? pending : undefined;
-    const node = this.#tree.getNode(path);
     if (node === undefined) return undefined;
-    return {
-      path: path === "" ? "/" : path,
-      zxid: UNCHANGED,
-      exists: true,
-      childCount: node.childCount,
-      acl: this.#tree.aclOf(node),
-      dataLength: node.dataLength,
-      contentCrc: node.contentCrc,
-      digest: node.digest,
-      czxid: node.czxid,
-      mzxid: node.mzxid,
-      pzxid: node.pzxid,
-      ctimeMs: node.ctimeMs,
-      mtimeMs: node.mtimeMs,
-      version: node.version,
-      cversion: node.cversion,
-      aversion: node.aversion,
-      ephemeralOwner: node.ephemeralOwner,
-    };
+    const unchanged = new PendingNode(node.view, node.at, path, hash);
+    unchanged.childCount = node.childCount;
+    unchanged.dataLength = node.dataLength;
+    unchanged.pathCrc = node.pathCrc;
+    unchanged.acl = this.#tree.aclOf(node);
+    return unchanged;
   }
 
   /** Records that a node will be created under `parent`. */
@@ -100,18 +88,13 @@ export class PendingChanges {
     above.cversion = parentCVersion;
     above.pzxid = stamp.zxid;
     this.#refreshDigest(above);
-    const created: PendingNode = {
-      path,
-      zxid: stamp.zxid,
-      exists: true,
-      childCount: 0,
-      acl: acl ?? [],
-      dataLength: data === null ? 0 : data.length,
-      contentCrc: contentChecksum(path, data),
-      digest: 0,
-      ...newStat(ephemeralOwner, stamp),
-    };
-    this.#put(created);
+    const hash = this.#tree.table.hashOf(path);
+    const created = this.#put(path, hash, stamp.zxid);
+    created.setNew(ephemeralOwner, stamp);
+    created.acl = acl ?? [];
+    created.dataLength = data === null ? 0 : data.length;
+    created.pathCrc = pathChecksum(path);
+    created.contentCrc = contentChecksum(path, data, created.pathCrc);
     this.#refreshDigest(created);
   }
 
@@ -126,14 +109,13 @@ export class PendingChanges {
     const gone = this.#change(node, zxid);
     gone.exists = false;
     this.#digest.replace(gone.digest, 0);
-    gone.digest = 0;
   }
 
   /** Records that a node's data will change; `version` is the new version. */
   setData(node: PendingNode, data: Buffer | null, version: number, stamp: ChangeStamp): void {
     const changed = this.#change(node, stamp.zxid);
     changed.dataLength = data === null ? 0 : data.length;
-    changed.contentCrc = contentChecksum(changed.path, data);
+    changed.contentCrc = contentChecksum(changed.path, data, changed.pathCrc);
     changed.version = version;
     changed.mzxid = stamp.zxid;
     changed.mtimeMs = stamp.timeMs;
@@ -151,7 +133,8 @@ export class PendingChanges {
   /** Returns the paths of the nodes that a session will own. */
   ephemeralsOf(sessionId: bigint): string[] {
     const paths = new Set(this.#tree.ephemeralsOf(sessionId));
-    for (const [path, node] of this.#newest) {
+    for (const node of this.#newestRecords()) {
+      const { path } = node;
       if (node.exists && node.ephemeralOwner === sessionId) paths.add(path);
       else paths.delete(path);
     }
@@ -161,14 +144,8 @@ export class PendingChanges {
   /** Returns the paths of the nodes that will be at and below `path`, in no particular order. */
   subtree(path: string): string[] {
     const paths = new Set<string>();
-    const pending = [path];
-    for (let next = pending.pop(); next !== undefined; next = pending.pop()) {
-      const node = this.#tree.getNode(next);
-      if (node === undefined) continue;
-      paths.add(next);
-      for (const childPath of node.childPaths ?? []) pending.push(childPath);
-    }
-    for (const [changed, { exists }] of this.#newest) {
+    for (const node of this.#tree.table.walk(path)) paths.add(node.path);
+    for (const { path: changed, exists } of this.#newestRecords()) {
       if (!exists) paths.delete(changed);
       else if (changed === path || changed.startsWith(`${path}/`)) paths.add(changed);
     }
@@ -186,13 +163,11 @@ export class PendingChanges {
     for (; head < this.#queue.length; head++) {
       const record = this.#queue[head]!;
       if (record.zxid > zxid) break;
-      if (this.#newest.get(record.path) === record) this.#newest.delete(record.path);
+      this.#drop(record);
     }
     this.#head = head;
-    if (head === this.#queue.length) {
-      this.#queue.length = 0;
-      this.#head = 0;
-    } else if (head > DEAD_RECORDS_MAX && head * 2 > this.#queue.length) {
+    if (head === 0) return;
+    if (this.count === 0 || (head > DEAD_RECORDS_MAX && head > this.count)) {
       this.#queue = this.#queue.slice(head);
       this.#head = 0;
     }
@@ -216,10 +191,11 @@ export class PendingChanges {
   rollback(): void {
     const undo = this.#undo;
     assert(undo !== null, "A rollback ends what has begun");
-    for (let entry = undo.pop(); entry !== undefined; entry = undo.pop()) {
-      if (entry.before === undefined) this.#newest.delete(entry.path);
-      else this.#newest.set(entry.path, entry.before);
-      this.#queue.pop();
+    for (const before of undo.reverse()) {
+      this.#drop(assertDefined(this.#queue.pop(), "Each change of a multi is queued"));
+      if (before === undefined) continue;
+      before.isNewest = true;
+      this.#newest.add(before.hash, before.row);
     }
     this.#undo = null;
     this.#digest.copyFrom(this.#digestBefore);
@@ -228,28 +204,48 @@ export class PendingChanges {
   /** Returns the queued record that takes the changes of transaction `zxid` to a node. */
   #change(node: PendingNode, zxid: bigint): PendingNode {
     if (node.zxid === zxid) return node;
-    if (node.zxid !== UNCHANGED) {
-      const copy = { ...node, zxid };
-      this.#put(copy);
-      return copy;
-    }
-    node.zxid = zxid;
-    this.#put(node);
-    return node;
+    const copy = this.#put(node.path, node.hash, zxid);
+    copy.copyFrom(node);
+    copy.childCount = node.childCount;
+    copy.dataLength = node.dataLength;
+    copy.pathCrc = node.pathCrc;
+    copy.acl = node.acl;
+    return copy;
   }
 
-  #put(node: PendingNode): void {
+  /** Queues a record as the newest of its path. Its stat is undefined. */
+  #put(path: string, hash: number, zxid: bigint): PendingNode {
     this.#sync();
-    this.#undo?.push({ path: node.path, before: this.#newest.get(node.path) });
-    this.#queue.push(node);
-    this.#newest.set(node.path, node);
+    const before = this.#byRow[this.#newest.find(hash, path)];
+    this.#undo?.push(before);
+    if (before !== undefined) {
+      before.isNewest = false;
+      this.#newest.remove(hash, before.row);
+    }
+    const row = this.#rows.take();
+    const record = new PendingNode(this.#rows.pageOf(row), this.#rows.offsetOf(row), path, hash);
+    record.row = row;
+    record.zxid = zxid;
+    this.#byRow[row] = record;
+    this.#newest.add(hash, row);
+    this.#queue.push(record);
+    return record;
+  }
+
+  #drop({ hash, row, isNewest }: PendingNode): void {
+    if (isNewest) this.#newest.remove(hash, row);
+    this.#byRow[row] = undefined;
+    this.#rows.giveBack(row);
+  }
+
+  #newestRecords(): PendingNode[] {
+    return this.#queue.slice(this.#head).filter(({ isNewest }) => isNewest);
   }
 
   /** Updates a node's digest, and with it the digest of the future tree. */
   #refreshDigest(node: PendingNode): void {
-    const digest = nodeDigest(node.contentCrc, node);
-    this.#digest.replace(node.digest, digest);
-    node.digest = digest;
+    const before = node.digest;
+    this.#digest.replace(before, node.refreshDigest());
   }
 
   /** Resets the future digest to the tree's if there are no pending changes. */

@@ -10,8 +10,15 @@ export interface Amount {
   readonly bytes: number;
 }
 
-interface Entry<Key> extends Amount {
+interface Sum<Key> {
   readonly key: Key;
+  count: number;
+  bytes: number;
+  entryCount: number;
+}
+
+interface Entry<Key> extends Amount {
+  readonly sum: Sum<Key>;
   readonly zxid: bigint;
 }
 
@@ -21,7 +28,7 @@ const nothing: Amount = { count: 0, bytes: 0 };
 const DEAD_ENTRIES_MAX = 1024;
 
 export class PendingSums<Key> {
-  readonly #sums = new Map<Key, Amount>();
+  readonly #sums = new Map<Key, Sum<Key>>();
   #entries: Entry<Key>[] = [];
   #head = 0;
 
@@ -30,17 +37,24 @@ export class PendingSums<Key> {
     return this.#sums.get(key) ?? nothing;
   }
 
-  add(zxid: bigint, key: Key, amount: Amount): void {
-    this.#entries.push({ zxid, key, ...amount });
-    this.#change(key, amount, 1);
+  add(zxid: bigint, key: Key, { count, bytes }: Amount): void {
+    let sum = this.#sums.get(key);
+    if (sum === undefined) {
+      sum = { key, count: 0, bytes: 0, entryCount: 0 };
+      this.#sums.set(key, sum);
+    }
+    const entry = { zxid, sum, count, bytes };
+    this.#entries.push(entry);
+    this.#change(entry, 1);
   }
 
   /** Drops the entries up to `zxid`, because the tree has applied them. */
   applied(zxid: bigint): void {
+    if (this.#entries.length === 0) return;
     for (; this.#head < this.#entries.length; this.#head++) {
       const entry = this.#entries[this.#head]!;
       if (entry.zxid > zxid) break;
-      this.#change(entry.key, entry, -1);
+      this.#change(entry, -1);
     }
     if (this.#head === this.#entries.length) this.#entries.length = 0;
     else if (this.#head < DEAD_ENTRIES_MAX) return;
@@ -52,15 +66,14 @@ export class PendingSums<Key> {
   rollBack(zxid: bigint): void {
     for (let last = this.#entries.at(-1); last?.zxid === zxid; last = this.#entries.at(-1)) {
       this.#entries.pop();
-      this.#change(last.key, last, -1);
+      this.#change(last, -1);
     }
   }
 
-  #change(key: Key, amount: Amount, sign: 1 | -1): void {
-    const before = this.of(key);
-    const count = before.count + sign * amount.count;
-    const bytes = before.bytes + sign * amount.bytes;
-    if (count === 0 && bytes === 0) this.#sums.delete(key);
-    else this.#sums.set(key, { count, bytes });
+  #change({ sum, count, bytes }: Entry<Key>, sign: 1 | -1): void {
+    sum.count += sign * count;
+    sum.bytes += sign * bytes;
+    sum.entryCount += sign;
+    if (sum.entryCount === 0) this.#sums.delete(sum.key);
   }
 }

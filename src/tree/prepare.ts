@@ -16,6 +16,7 @@ import {
   isCreateOp,
   isKeeperWrite,
   isValidPath,
+  openAcl,
   readCreateRequest,
   readKeeperOp,
   readMultiRequest,
@@ -61,7 +62,7 @@ import { Limits, noLimits } from "./limits.ts";
 import { nextConfig } from "./next-config.ts";
 import { NodeKind } from "./node-kind.ts";
 import { PendingChanges } from "./pending-changes.ts";
-import type { PendingNode } from "./pending-changes.ts";
+import type { PendingNode } from "./pending-node.ts";
 import type {
   PrepareOptions,
   PrepareRequest,
@@ -69,14 +70,6 @@ import type {
   ReconfigGate,
 } from "./prepare-request.ts";
 import { roomAfter } from "./txn-size.ts";
-
-/** Nodes that nobody can delete. */
-const permanentPaths: ReadonlySet<string> = new Set([
-  "/",
-  "/zookeeper",
-  "/zookeeper/quota",
-  CONFIG_PATH,
-]);
 
 /** The fields of a request that its checks need besides type and body. */
 type RequestContext = Omit<PrepareRequest, "type" | "body">;
@@ -212,7 +205,7 @@ export class Preparer {
 
   #delete(context: RequestContext, request: PathVersionRequest): SingleTxn {
     const { path } = request;
-    if (!hasParentPath(path) || permanentPaths.has(path)) return failure(ErrorCode.badArguments);
+    if (!hasParentPath(path) || isPermanent(path)) return failure(ErrorCode.badArguments);
     const parent = this.#changes.parentOf(path);
     if (parent === undefined) return failure(ErrorCode.noNode);
     if (!this.#mayDo(parent, Perms.delete, context)) return failure(ErrorCode.noAuth);
@@ -226,14 +219,14 @@ export class Preparer {
 
   /** Prepares the leader's own request to delete a container or TTL node; refuses other nodes. */
   #deleteContainer(context: RequestContext, path: string): SingleTxn {
-    if (!hasParentPath(path) || permanentPaths.has(path)) return failure(ErrorCode.badArguments);
+    if (!hasParentPath(path) || isPermanent(path)) return failure(ErrorCode.badArguments);
     const node = this.#changes.get(path);
     if (node === undefined) return failure(ErrorCode.noNode);
     if (node.childCount > 0) return failure(ErrorCode.notEmpty);
     const kind = this.#tree.kindOf(node.ephemeralOwner);
     if (kind !== NodeKind.container && kind !== NodeKind.ttl) return failure(ErrorCode.badVersion);
     // A proposal changed the node after it was found to be due, so its time starts again.
-    if (kind === NodeKind.ttl && !isDue({ ...node, kind }, context.timeMs, 0)) {
+    if (kind === NodeKind.ttl && !isDue(node, context.timeMs, 0, kind)) {
       return failure(ErrorCode.badVersion);
     }
     const parent = this.#changes.parentOf(path);
@@ -302,7 +295,8 @@ export class Preparer {
     const txns: SingleTxn[] = [];
     let room = this.#limits.txnBytesMax;
     this.#changes.begin();
-    for (const [index, op] of ops.entries()) {
+    for (let index = 0; index < ops.length; index++) {
+      const op = ops[index]!;
       const made = isKeeperOp(op)
         ? prepareKeeperOp(this.#preparerFor(context), op)
         : this.#multiOp(context, op);
@@ -314,7 +308,7 @@ export class Preparer {
         this.#limits.rollBack(context.zxid);
         return { type: OpCode.multi, txns: failedMulti(ops.length, index, first) };
       }
-      txns.push(...parts);
+      for (const part of parts) txns.push(part);
     }
     this.#changes.commit();
     return { type: OpCode.multi, txns };
@@ -355,7 +349,7 @@ export class Preparer {
       remove: (parent, node) => {
         this.#remove(parent, node, context.zxid);
       },
-      isPermanent: (path) => permanentPaths.has(path),
+      isPermanent,
     };
   }
 
@@ -366,15 +360,21 @@ export class Preparer {
 
   /** Returns the node at `path` if the client has one of `perms` there, else an error code. */
   #checked(path: string, perms: number, context: RequestContext): PendingNode | number {
-    if (!isValidPath(path)) return ErrorCode.badArguments;
-    const node = this.#changes.get(path);
-    if (node === undefined) return ErrorCode.noNode;
+    const node = this.#changes.getBusy(path);
+    if (node === undefined) return isValidPath(path) ? ErrorCode.noNode : ErrorCode.badArguments;
     return this.#mayDo(node, perms, context) ? node : ErrorCode.noAuth;
   }
 
   #mayDo(node: PendingNode, perms: number, context: RequestContext): boolean {
-    return this.#skipAcl || isAllowed(node.acl, perms, context.authInfo);
+    return this.#skipAcl || node.acl === openAcl || isAllowed(node.acl, perms, context.authInfo);
   }
+}
+
+/** True for the nodes that nobody can delete. */
+function isPermanent(path: string): boolean {
+  return (
+    path === "/" || path === "/zookeeper" || path === "/zookeeper/quota" || path === CONFIG_PATH
+  );
 }
 
 function isKeeperOp(op: MultiOp | KeeperOp): op is KeeperOp {

@@ -9,6 +9,8 @@
  * checks whether a change is within the limits.
  */
 import { baseName, parentPath } from "../wire/index.ts";
+import { isSystemPath } from "./digest.ts";
+import type { NodeTable } from "./node-table.ts";
 import { figure, formatQuotaFigures, parseQuotaFigures } from "./quota-figures.ts";
 import type { QuotaFigures } from "./quota-figures.ts";
 import type { ZNode } from "./znode.ts";
@@ -19,7 +21,7 @@ const STATS_NAME = "zookeeper_stats";
 
 /** Access to the nodes of the tree that the quotas belong to. */
 export interface QuotaNodes {
-  readonly nodes: ReadonlyMap<string, ZNode>;
+  readonly nodes: NodeTable;
   /** Replaces a node's data and nothing else. */
   rewrite(node: ZNode, data: Buffer): void;
 }
@@ -56,16 +58,16 @@ export class Quotas {
   }
 
   /** Counts a node that was added to the tree. */
-  created(path: string, node: ZNode): void {
-    if (path.startsWith(QUOTA_FOLDER)) this.#createdQuotaNode(path);
-    this.#count(path, 1, node.dataLength);
+  created(path: string, dataLength: number): void {
+    if (isQuotaPath(path)) this.#createdQuotaNode(path);
+    this.#count(path, 1, dataLength);
   }
 
   /** Counts a node that was removed from the tree. */
-  deleted(path: string, node: ZNode): void {
+  deleted(path: string, dataLength: number): void {
     const limited = limitedPath(path);
     if (limited !== null) this.#paths.delete(limited);
-    this.#count(path, -1, -node.dataLength);
+    this.#count(path, -1, -dataLength);
   }
 
   /** Counts the `bytes` by which a node's data has grown. */
@@ -75,7 +77,7 @@ export class Quotas {
 
   /** Finds the quotas of a tree that was loaded, and counts their usage. */
   restore(): void {
-    for (const [path] of this.#below("/zookeeper/quota")) {
+    for (const { path } of this.#tree.nodes.walk("/zookeeper/quota")) {
       const limited = limitedPath(path);
       if (limited === null) continue;
       this.#paths.add(limited);
@@ -104,7 +106,7 @@ export class Quotas {
     const stats = this.#tree.nodes.get(quotaNode(path, STATS_NAME));
     if (stats === undefined) return;
     let [count, bytes] = [0, 0];
-    for (const [, node] of this.#below(path)) {
+    for (const node of this.#tree.nodes.walk(path)) {
       count += 1;
       bytes += node.dataLength;
     }
@@ -113,20 +115,13 @@ export class Quotas {
     this.#write(stats, figures);
   }
 
-  /** Yields the node at `path` and all nodes below it. */
-  *#below(path: string): Generator<readonly [path: string, node: ZNode]> {
-    const pending = [path];
-    for (let next = pending.pop(); next !== undefined; next = pending.pop()) {
-      const node = this.#tree.nodes.get(next);
-      if (node === undefined) continue;
-      for (const childPath of node.childPaths ?? []) pending.push(childPath);
-      yield [next, node];
-    }
-  }
-
   #write(stats: ZNode, figures: QuotaFigures): void {
     this.#tree.rewrite(stats, Buffer.from(formatQuotaFigures(figures)));
   }
+}
+
+function isQuotaPath(path: string): boolean {
+  return isSystemPath(path) && path.startsWith(QUOTA_FOLDER);
 }
 
 function quotaNode(path: string, name: string): string {
@@ -135,7 +130,7 @@ function quotaNode(path: string, name: string): string {
 
 /** Returns the path that a limits node applies to, or null for any other node. */
 function limitedPath(path: string): string | null {
-  if (!path.startsWith(QUOTA_FOLDER) || !path.endsWith(`/${LIMITS_NAME}`)) return null;
+  if (!isQuotaPath(path) || !path.endsWith(`/${LIMITS_NAME}`)) return null;
   const subject = subjectOf(path);
   return subject === "" ? null : subject;
 }

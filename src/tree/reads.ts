@@ -14,9 +14,12 @@ import {
   isKeeperWrite,
 } from "../wire/index.ts";
 import type { Acl, Id, JuteReader, JuteWriter, SetWatches } from "../wire/index.ts";
+import { OPEN_ACL_INDEX } from "./acl-table.ts";
 import { isAllowed } from "./acl.ts";
 import type { DataTree } from "./data-tree.ts";
 import { keeperNodes, serveKeeperRead } from "./keeper-reads.ts";
+import type { NodeTable } from "./node-table.ts";
+import { PathKey } from "./path-key.ts";
 import { WatchMode, WatcherType } from "./watches.ts";
 import type { WatchTable, Watcher } from "./watches.ts";
 import { writeNodeStat } from "./znode.ts";
@@ -93,9 +96,11 @@ export class ReadService {
   readonly #watches: WatchTable;
   readonly #skipAcl: boolean;
   /** Nodes outside the tree; null unless ClickHouse clients are served. */
-  readonly #keeperNodes: ReadonlyMap<string, ZNode> | null;
+  readonly #keeperNodes: NodeTable | null;
   /** Clients that have read such a node, and therefore expect ClickHouse Keeper's multiRead. */
   readonly #keeperClients = new WeakSet<Watcher>();
+  /** The path of the request. Most reads never need it as a string. */
+  readonly #path = new PathKey();
 
   constructor(tree: DataTree, watches: WatchTable, options: ReadOptions) {
     this.#tree = tree;
@@ -171,7 +176,8 @@ export class ReadService {
   }
 
   #mayRead(node: ZNode, perms: number, authInfo: readonly Id[]): boolean {
-    return this.#skipAcl || isAllowed(this.#tree.aclOf(node), perms, authInfo);
+    if (this.#skipAcl || node.aclIndex === OPEN_ACL_INDEX) return true;
+    return isAllowed(this.#tree.aclOf(node), perms, authInfo);
   }
 
   /** Sets a watch, if the read may set any. Returns false if the client has too many. */
@@ -179,34 +185,34 @@ export class ReadService {
     return watcher === null || this.#watches.request(path, type, watcher);
   }
 
-  #nodeAt(path: string): ZNode | undefined {
-    return this.#tree.getNode(path) ?? this.#keeperNodes?.get(path);
+  #nodeAt(path: PathKey): ZNode | undefined {
+    return this.#tree.table.find(path) ?? this.#keeperNodes?.find(path);
   }
 
   #getData(reader: JuteReader, writer: JuteWriter, context: Reading): number {
-    const path = reader.readString() ?? "";
+    const path = reader.readStringInto(this.#path);
     const watch = reader.readBool();
     const node = this.#nodeAt(path);
     if (node === undefined) return ErrorCode.noNode;
     if (!this.#mayRead(node, Perms.read, context.authInfo)) return ErrorCode.noAuth;
-    if (watch && !this.#watch(path, WatcherType.data, context)) return ErrorCode.quotaExceeded;
-    if (context.watcher !== null && this.#keeperNodes?.get(path) === node) {
+    if (watch && !this.#watch(path.text, WatcherType.data, context)) return ErrorCode.quotaExceeded;
+    if (context.watcher !== null && node.table === this.#keeperNodes) {
       this.#keeperClients.add(context.watcher);
     }
-    node.writeData(writer);
-    writeNodeStat(writer, node);
+    const dataLength = node.writeData(writer);
+    writeNodeStat(writer, node, dataLength);
     return ErrorCode.ok;
   }
 
   #exists(reader: JuteReader, writer: JuteWriter, context: Reading): number {
-    const path = reader.readString() ?? "";
+    const path = reader.readStringInto(this.#path);
     const watch = reader.readBool();
-    if (path.includes("\0")) return ErrorCode.badArguments;
     const node = this.#nodeAt(path);
+    if (node === undefined && path.text.includes("\0")) return ErrorCode.badArguments;
     if (node !== undefined && !this.#mayRead(node, Perms.read, context.authInfo)) {
       return ErrorCode.noAuth;
     }
-    if (watch && !this.#watch(path, WatcherType.data, context)) return ErrorCode.quotaExceeded;
+    if (watch && !this.#watch(path.text, WatcherType.data, context)) return ErrorCode.quotaExceeded;
     if (node === undefined) return ErrorCode.noNode;
     writeNodeStat(writer, node);
     return ErrorCode.ok;
@@ -218,17 +224,15 @@ export class ReadService {
     context: Reading,
     withStat: boolean,
   ): number {
-    const path = reader.readString() ?? "";
+    const path = reader.readStringInto(this.#path);
     const watch = reader.readBool();
     const node = this.#nodeAt(path);
     if (node === undefined) return ErrorCode.noNode;
     if (!this.#mayRead(node, Perms.read, context.authInfo)) return ErrorCode.noAuth;
-    if (watch && !this.#watch(path, WatcherType.children, context)) return ErrorCode.quotaExceeded;
+    if (watch && !this.#watch(path.text, WatcherType.children, context))
+      return ErrorCode.quotaExceeded;
     writer.writeInt(node.childCount);
-    if (node.childPaths !== null) {
-      const nameAt = path.length === 1 ? 1 : path.length + 1;
-      for (const childPath of node.childPaths) writer.writeStringFrom(childPath, nameAt);
-    }
+    node.table.listings.write(node.row, writer);
     if (withStat) writeNodeStat(writer, node);
     return ErrorCode.ok;
   }

@@ -1,87 +1,117 @@
 /**
- * One node of the tree, in a form that is small and quick to answer reads from. A million nodes may
- * exist at once, so each of them saves memory. The numbers are in a row of bytes outside the heap,
- * ACLs are indexes into a table, and only nodes with children have a set of children. Small data is
- * kept as a one-byte string, which takes a third of a Buffer's memory and moves with the garbage
- * collector. Large data is a Buffer of its exact size outside the heap.
- *
- * A node does not know its path. Only the tree that a node belongs to may change it. Do not keep a
- * reference to a node after it has left the tree.
+ * A view of one node, whose bytes are in `node-memory.ts`. A view
+ * shows later changes too. Only the tree that a node belongs to may change it. Do not keep a view
+ * after its node has left the tree: it would show another node.
  */
-import type { JuteWriter, Stat, StatPersisted } from "../wire/index.ts";
-import type { StatPages } from "./stat-pages.ts";
+import type { JuteWriter, Stat } from "../wire/index.ts";
+import type { Listings } from "./listings.ts";
+import { nodeKind, visibleOwner } from "./node-kind.ts";
+import type { NodeKind } from "./node-kind.ts";
+import { Field } from "./node-memory.ts";
+import type { NodeMemory } from "./node-memory.ts";
+import { NO_ROW } from "./stat-pages.ts";
 import { StatRow } from "./stat-row.ts";
 
-/** Largest data kept as a string, in bytes. */
-const INLINE_BYTES_MAX = 512;
-
-/** A node's data in the form that the tree stores. */
-type Content = string | Buffer | null;
+/** The parts of a `NodeTable` that its nodes use. */
+interface Table {
+  readonly memory: NodeMemory;
+  readonly listings: Listings;
+}
 
 /** A node, which inherits the fields of its persisted stat. */
 export class ZNode extends StatRow {
-  /** Paths of the children, in order of creation; null if there are none. */
-  childPaths: Set<string> | null = null;
-  #content: Content;
+  declare readonly table: Table;
+  declare readonly row: number;
 
-  /** Copies the fields of `stat` into a row of `pages`, and the bytes of `data`. */
-  constructor(
-    pages: StatPages,
-    stat: Readonly<StatPersisted>,
-    data: Buffer | null,
-    contentCrc: number,
-  ) {
-    super(pages, stat);
-    this.#content = keep(data);
-    this.contentCrc = contentCrc;
+  constructor(table: Table, row: number) {
+    const { rows } = table.memory;
+    super(rows.pageOf(row), rows.offsetOf(row));
+    this.table = table;
+    this.row = row;
   }
 
-  get childCount(): number {
-    return this.childPaths === null ? 0 : this.childPaths.size;
+  /** The root's path is "". */
+  get path(): string {
+    return this.table.memory.pathOf(this.row);
+  }
+
+  /** A copy of the node's data. */
+  get data(): Buffer | null {
+    return this.table.memory.dataOf(this.row);
   }
 
   get dataLength(): number {
-    return this.#content === null ? 0 : this.#content.length;
+    return this.table.memory.dataLengthOf(this.row);
   }
 
-  /**
-   * The node's data. Small data is a fresh copy; large data is the tree's own buffer, which the
-   * caller must not change.
-   */
-  get data(): Buffer | null {
-    const content = this.#content;
-    return typeof content === "string" ? Buffer.from(content, "latin1") : content;
+  /** Index into the tree's ACL table. */
+  get aclIndex(): number {
+    return this.view.getInt32(this.at + Field.aclIndex, true);
   }
 
-  /** Copies the bytes of `data`. */
-  setData(data: Buffer | null, contentCrc: number): void {
-    this.#content = keep(data);
-    this.contentCrc = contentCrc;
+  set aclIndex(index: number) {
+    this.view.setInt32(this.at + Field.aclIndex, index, true);
   }
 
-  /** Appends the data as a buffer field. */
-  writeData(writer: JuteWriter): void {
-    const content = this.#content;
-    if (typeof content === "string") writer.writeLatin1Buffer(content);
-    else writer.writeBuffer(content);
+  get pathHash(): number {
+    return this.view.getInt32(this.at + Field.pathHash, true);
   }
-}
 
-function keep(data: Buffer | null): Content {
-  if (data === null) return null;
-  if (data.length <= INLINE_BYTES_MAX) return data.latin1Slice(0, data.length);
-  const copy = Buffer.allocUnsafeSlow(data.length);
-  data.copy(copy, 0, 0, data.length);
-  return copy;
+  get pathCrc(): number {
+    return this.view.getInt32(this.at + Field.pathCrc, true);
+  }
+
+  get childCount(): number {
+    return this.view.getInt32(this.at + Field.childCount, true);
+  }
+
+  /** The children, in order of creation. */
+  get children(): ZNode[] {
+    const { memory } = this.table;
+    const children: ZNode[] = [];
+    let row = memory.get(this.row, Field.firstChild);
+    for (; row !== NO_ROW; row = memory.get(row, Field.nextSibling)) {
+      children.push(new ZNode(this.table, row));
+    }
+    return children;
+  }
+
+  get childPaths(): string[] {
+    return this.children.map(({ path }) => path);
+  }
+
+  /** How the node ends. */
+  get kind(): NodeKind {
+    return nodeKind(this.ephemeralOwner, this.table.memory.reads353);
+  }
+
+  /** The owner as clients see it. */
+  get visibleOwner(): bigint {
+    return this.hasOwner ? visibleOwner(this.ephemeralOwner, this.table.memory.reads353) : 0n;
+  }
+
+  /** Appends the data as a buffer field, and returns the data's length. */
+  writeData(writer: JuteWriter): number {
+    return this.table.memory.writeData(this.row, writer);
+  }
+
+  /** Appends the node as a snapshot stores it. */
+  writeTo(writer: JuteWriter): void {
+    this.table.memory.writeRecord(this.row, writer);
+    writer.writeLongNumber(this.aclIndex);
+    this.writePersisted(writer);
+  }
 }
 
 /** Appends a node's stat as clients see it (68 bytes). */
-export function writeNodeStat(writer: JuteWriter, node: ZNode): void {
-  node.writeStat(writer, node.dataLength, node.childCount);
+export function writeNodeStat(writer: JuteWriter, node: ZNode, dataLength = node.dataLength): void {
+  node.writeStat(writer, node.visibleOwner, dataLength, node.childCount);
 }
 
 /** Returns a node's current stat as clients see it. */
-export function statOf(node: ZNode): Stat {
+export function statOf(
+  node: StatRow & Pick<ZNode, "childCount" | "dataLength" | "visibleOwner">,
+): Stat {
   const childCount = node.childCount;
   return {
     czxid: node.czxid,

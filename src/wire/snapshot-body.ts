@@ -27,6 +27,13 @@ export interface SnapshotSource {
   acls(): readonly (readonly [index: number, acl: readonly Acl[]])[];
   /** Nodes, parents before their children, the root first with path "". */
   nodes(): Iterable<SnapshotNode>;
+  /** The same nodes, from a source that can write them without making strings and buffers. */
+  encodableNodes?(): Iterable<EncodableNode>;
+}
+
+interface EncodableNode {
+  /** Appends path, data, the ACL's index as a long, and the persisted stat. */
+  writeTo(writer: JuteWriter): void;
 }
 
 /** Receives the content of a snapshot, in the order of the methods. */
@@ -56,15 +63,20 @@ export function* encodeSnapshotBody(
     writeAcl(writer, acl);
     if (writer.length >= chunkBytes) yield writer.takeCopy();
   }
-  for (const node of source.nodes()) {
-    writer.writeString(node.path);
-    writer.writeBuffer(node.data);
-    writer.writeLongNumber(node.aclIndex);
-    writeStatPersisted(writer, node.stat);
+  for (const node of source.encodableNodes?.() ?? source.nodes()) {
+    if ("writeTo" in node) node.writeTo(writer);
+    else writeNode(writer, node);
     if (writer.length >= chunkBytes) yield writer.takeCopy();
   }
   writer.writeString("/");
   yield writer.takeCopy();
+}
+
+function writeNode(writer: JuteWriter, node: SnapshotNode): void {
+  writer.writeString(node.path);
+  writer.writeBuffer(node.data);
+  writer.writeLongNumber(node.aclIndex);
+  writeStatPersisted(writer, node.stat);
 }
 
 type Stage = "session-count" | "session" | "acl-count" | "acl" | "node" | "done";

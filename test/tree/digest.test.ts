@@ -1,18 +1,10 @@
 import { describe, expect, test } from "vitest";
 import { DataTree } from "../../src/tree/index.ts";
-import { TreeDigest, contentChecksum, nodeDigest } from "../../src/tree/digest.ts";
+import { TreeDigest, contentChecksum } from "../../src/tree/digest.ts";
 import { OpCode } from "../../src/wire/index.ts";
+import { digestFromScratch } from "./support/digest-from-scratch.ts";
 import { LeaderRig, createBody, setDataBody } from "./support/leader-rig.ts";
 import { fc } from "../support/seeded-fast-check.ts";
-
-/** Computes the digest of a tree from scratch. */
-function digestFromScratch(tree: DataTree): bigint {
-  let sum = 0n;
-  for (const { path, data, stat } of tree.nodes()) {
-    sum += BigInt(nodeDigest(contentChecksum(path, data), stat));
-  }
-  return BigInt.asUintN(64, sum);
-}
 
 describe("digest", () => {
   test("of an empty tree equals Apache ZooKeeper's", () => {

@@ -1,7 +1,7 @@
 /** Tests random requests against the laws that hold for all requests. */
 import { describe, expect, test } from "vitest";
 import { DataTree } from "../../src/tree/index.ts";
-import { contentChecksum, nodeDigest } from "../../src/tree/digest.ts";
+import { digestFromScratch } from "./support/digest-from-scratch.ts";
 import { OpCode, SnapshotBodyDecoder, encodeSnapshotBody, openAcl } from "../../src/wire/index.ts";
 import type { Acl, MultiOp } from "../../src/wire/index.ts";
 import {
@@ -156,11 +156,7 @@ describe("random requests", { timeout: 60_000 }, () => {
         const rig = populated();
         for (const each of all) send(rig, each);
         rig.applyAll();
-        let sum = 0n;
-        for (const node of rig.tree.nodes()) {
-          sum += BigInt(nodeDigest(contentChecksum(node.path, node.data), node.stat));
-        }
-        expect(rig.tree.digest).toBe(BigInt.asUintN(64, sum));
+        expect(rig.tree.digest).toBe(digestFromScratch(rig.tree));
       }),
       { numRuns: 100 },
     );

@@ -1,6 +1,8 @@
 import { describe, expect, test } from "vitest";
 import { StatPages } from "../../src/tree/stat-pages.ts";
-import { StatRow } from "../../src/tree/stat-row.ts";
+import { STAT_ROW_BYTES, StatRow } from "../../src/tree/stat-row.ts";
+import { writeStatPersisted } from "../../src/wire/records.ts";
+import { JuteWriter, writeStat } from "../../src/wire/index.ts";
 import type { StatPersisted } from "../../src/wire/index.ts";
 
 /**
@@ -30,42 +32,48 @@ function fieldsOf(row: StatRow): StatPersisted {
   };
 }
 
+function takeRow(pages: StatPages, fields: StatPersisted): StatRow {
+  const taken = pages.take();
+  const row = new StatRow(pages.pageOf(taken), pages.offsetOf(taken));
+  row.setStat(fields);
+  return row;
+}
+
 describe("StatPages", () => {
   test("keeps rows separate across many pages", () => {
-    const pages = new StatPages();
-    const rows = Array.from({ length: 5000 }, (_, seed) => new StatRow(pages, stat(seed)));
+    const pages = new StatPages(STAT_ROW_BYTES);
+    const rows = Array.from({ length: 5000 }, (_, seed) => takeRow(pages, stat(seed)));
     expect(rows.map(fieldsOf)).toEqual(rows.map((_, seed) => stat(seed)));
   });
 
   test("reuses the rows that were given back, and no others", () => {
-    const pages = new StatPages();
-    const rows = Array.from({ length: 3000 }, (_, seed) => new StatRow(pages, stat(seed)));
+    const pages = new StatPages(STAT_ROW_BYTES);
+    const rows = Array.from({ length: 3000 }, (_, seed) => takeRow(pages, stat(seed)));
     const kept = rows.filter((_, seed) => seed % 3 !== 0);
-    for (const [seed, row] of rows.entries()) if (seed % 3 === 0) row.giveBack(pages);
-    const later = Array.from({ length: 1000 }, (_, at) => new StatRow(pages, stat(10_000 + at)));
-    expect(pages.take()).toBe(3000);
+    for (const seed of rows.keys()) if (seed % 3 === 0) pages.giveBack(seed + 1);
+    const later = Array.from({ length: 1000 }, (_, at) => takeRow(pages, stat(10_000 + at)));
+    expect(pages.take()).toBe(3001);
     expect(kept.map((row) => row.czxid % 3n)).not.toContain(0n);
     expect(later.map(fieldsOf)).toEqual(later.map((_, at) => stat(10_000 + at)));
   });
 });
 
 describe("StatRow", () => {
-  test("starts without a checksum and with the open ACL, even in a reused row", () => {
-    const pages = new StatPages();
-    const before = new StatRow(pages, stat(1));
-    before.contentCrc = 2 ** 32;
-    before.aclIndex = 7;
-    before.giveBack(pages);
-    const { contentCrc, digest, aclIndex } = new StatRow(pages, stat(2));
-    expect({ contentCrc, digest, aclIndex }).toEqual({ contentCrc: 0, digest: 0, aclIndex: -1 });
+  test("keeps nothing of its last node for a new one", () => {
+    const row = takeRow(new StatPages(STAT_ROW_BYTES), stat(1));
+    row.refreshDigest();
+    row.setNew(0n, { zxid: 7n, timeMs: 9 });
+    expect(Object.values(fieldsOf(row))).toEqual([7n, 7n, 7n, 9, 9, 0, 0, 0, 0n]);
+    expect(row.digest).toBe(0);
   });
 
-  test("shows zeros after its row was given back and reused", () => {
-    const pages = new StatPages();
-    const gone = new StatRow(pages, stat(1));
-    gone.giveBack(pages);
-    new StatRow(pages, stat(2));
-    expect(gone.czxid).toBe(0n);
-    expect(gone.mtimeMs).toBe(0);
+  test("writes the same bytes as the codecs", () => {
+    const row = takeRow(new StatPages(STAT_ROW_BYTES), { ...stat(1), cversion: 4 });
+    const [actual, expected] = [new JuteWriter(), new JuteWriter()];
+    row.writePersisted(actual);
+    row.writeStat(actual, row.ephemeralOwner, 8, 3);
+    writeStatPersisted(expected, fieldsOf(row));
+    writeStat(expected, { ...stat(1), cversion: 5, dataLength: 8, numChildren: 3 });
+    expect(actual.peek()).toEqual(expected.peek());
   });
 });

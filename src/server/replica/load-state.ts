@@ -3,10 +3,11 @@
  * after it. Used at the start, and again after the log was truncated or a leader's snapshot did not
  * arrive completely.
  */
+import { randomBytes } from "node:crypto";
 import type { Logger } from "../../observe/index.ts";
 import { StorageError, isDamage } from "../../storage/index.ts";
 import type { RecoveredState, Storage } from "../../storage/index.ts";
-import { CONFIG_PATH, TreeRecovery } from "../../tree/index.ts";
+import { CONFIG_PATH, TreeRecovery, setHashSecret } from "../../tree/index.ts";
 import type { DataTree } from "../../tree/index.ts";
 import { encodeSnapshotBody, formatHex, formatQuorumConfig } from "../../wire/index.ts";
 import type { QuorumConfig } from "../../wire/index.ts";
@@ -95,6 +96,7 @@ function withInstructions(error: StorageError): StorageError {
 
 /** @throws StorageError when the history on the disk is incomplete. */
 export async function loadState(storage: Storage, options: LoadOptions): Promise<LoadedState> {
+  setHashSecret(randomBytes(8));
   const target = new TreeRecovery(options.reads353);
   const recovered = await storage.recover(target, options.recentCount);
   const { tree, mismatchCount, replayedCount, isSettling } = target;

@@ -1,0 +1,86 @@
+/**
+ * Memory for records of any length, outside the JavaScript heap. Lengths are rounded up to a class,
+ * by at most 15 bytes or a sixteenth. Each class has a slab: an array of equal slots, in pages.
+ *
+ * A slab has no holes: its last record moves into a slot that is given back, and empty pages are
+ * freed. So memory follows the records that exist, in whatever order they came and went. A slot
+ * begins with the number of its owner, who has to learn of such a move.
+ */
+import { NO_ROW } from "./stat-pages.ts";
+
+const PAGE_BYTES = 128 * 1024;
+const OWNER_BYTES = 4;
+
+/** Two views of the same bytes. */
+export interface SlabPage {
+  readonly bytes: Buffer;
+  readonly view: DataView;
+}
+
+/** Returns the class of a record's length. Each doubling above 256 bytes has 16 classes. */
+export function sizeClassOf(recordBytes: number): number {
+  const last = recordBytes + OWNER_BYTES - 1;
+  const stepBits = Math.max(4, 27 - Math.clz32(last));
+  return (stepBits - 4) * 16 + (last >> stepBits);
+}
+
+function slotBytesOf(sizeClass: number): number {
+  const doublings = Math.max(0, (sizeClass >> 4) - 1);
+  return (sizeClass - doublings * 16 + 1) * 2 ** (doublings + 4);
+}
+
+/** The records of one class. */
+export class Slab {
+  readonly #slotBytes: number;
+  readonly #slotsPerPage: number;
+  readonly #pages: SlabPage[] = [];
+  #count = 0;
+
+  constructor(sizeClass: number) {
+    this.#slotBytes = slotBytesOf(sizeClass);
+    this.#slotsPerPage = Math.max(1, Math.floor(PAGE_BYTES / this.#slotBytes));
+  }
+
+  get heldBytes(): number {
+    return this.#pages.length * this.#slotsPerPage * this.#slotBytes;
+  }
+
+  /** Hands out a slot, whose content is undefined. */
+  take(owner: number): number {
+    const slot = this.#count;
+    if (slot === this.#pages.length * this.#slotsPerPage) {
+      const bytes = Buffer.allocUnsafeSlow(this.#slotsPerPage * this.#slotBytes);
+      this.#pages.push({ bytes, view: new DataView(bytes.buffer, bytes.byteOffset, bytes.length) });
+    }
+    this.#count += 1;
+    this.pageOf(slot).view.setInt32(this.offsetOf(slot) - OWNER_BYTES, owner);
+    return slot;
+  }
+
+  /** Takes back a slot. Returns the owner of the record that has moved into it, or `NO_ROW`. */
+  giveBack(slot: number): number {
+    const last = --this.#count;
+    const owner = slot === last ? NO_ROW : this.#move(last, slot);
+    // Half a page of slack keeps a record that comes and goes from costing a page each time.
+    const keptSlots = this.#count + (this.#slotsPerPage >> 1);
+    if (keptSlots <= (this.#pages.length - 1) * this.#slotsPerPage) this.#pages.pop();
+    return owner;
+  }
+
+  pageOf(slot: number): SlabPage {
+    return this.#pages[(slot / this.#slotsPerPage) | 0]!;
+  }
+
+  /** Returns the offset of a slot's record in its page. */
+  offsetOf(slot: number): number {
+    return (slot % this.#slotsPerPage) * this.#slotBytes + OWNER_BYTES;
+  }
+
+  #move(source: number, target: number): number {
+    const { bytes, view } = this.pageOf(source);
+    const from = this.offsetOf(source) - OWNER_BYTES;
+    const to = this.offsetOf(target) - OWNER_BYTES;
+    bytes.copy(this.pageOf(target).bytes, to, from, from + this.#slotBytes);
+    return view.getInt32(from);
+  }
+}
