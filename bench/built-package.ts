@@ -2,7 +2,7 @@
  * Builds the package, so that benchmarks measure what is shipped: the compiled command, started
  * with the Node flags of its first line.
  */
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import path from "node:path";
 import { fileURLToPath } from "node:url";
 import { runCommand } from "../test/compat/support/run-command.ts";
@@ -19,15 +19,20 @@ export interface BuiltPackage {
   readonly nodeFlags: readonly string[];
 }
 
-/** Builds the package. Rejects with the compiler's output if that fails. */
-export async function buildPackage(): Promise<BuiltPackage> {
-  const compiler = path.join(root, "node_modules/typescript/bin/tsc");
-  const project = path.join(root, "tsconfig.build.json");
-  await runCommand(process.execPath, [compiler, "-p", project], {
-    cwd: root,
-    timeoutMs: BUILD_MS_MAX,
-  });
-  const entryPoint = path.join(root, "dist/main/ensemble.js");
+/** Builds the package of a checkout. Rejects with the compiler's output if that fails. */
+export async function buildPackage(checkout = root): Promise<BuiltPackage> {
+  await runCommand("npm", ["run", "build"], { cwd: checkout, timeoutMs: BUILD_MS_MAX });
+  return findBuiltPackage(checkout);
+}
+
+/** Returns the command of a checkout as it was last built. @throws Error if it never was. */
+export function findBuiltPackage(checkout = root): BuiltPackage {
+  const manifest = readFileSync(path.join(checkout, "package.json"), "utf8");
+  const { bin } = JSON.parse(manifest) as { bin: { ensemble: string } };
+  const entryPoint = path.resolve(checkout, bin.ensemble);
+  if (!existsSync(entryPoint)) {
+    throw new Error(`Cannot find ${entryPoint}: run "npm run build" in ${checkout}`);
+  }
   const [firstLine = ""] = readFileSync(entryPoint, "utf8").split("\n", 1);
   const nodeFlags = firstLine.split(" ").filter((word) => word.startsWith("--"));
   return { entryPoint, nodeFlags };

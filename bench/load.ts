@@ -10,7 +10,7 @@ import { parseNumber } from "./numbers.ts";
 import { Mix } from "./workload.ts";
 
 const USAGE = `node bench/load.ts --servers HOST:PORT[,HOST:PORT…] [options]
-  --mix reads|writes|creates|mixed   operations (reads)
+  --mix NAME                         ${Object.values(Mix).join(", ")} (reads)
   --read-ratio R                     share of reads in "mixed" (0.9)
   --connections N                    dealt out to the servers in turn (33)
   --pipeline N                       requests in flight on each connection (16)

@@ -12,6 +12,14 @@ export function parseNumber(option: string, text: string, min: number, max: numb
   return value;
 }
 
+/** Parses an option's whole number. @throws RangeError like {@link parseNumber}. */
+export function parseCount(option: string, text: string, min: number, max: number): number {
+  const value = parseNumber(option, text, min, max);
+  if (!Number.isInteger(value))
+    throw new RangeError(`Cannot read ${option}: "${text}" is not a whole number`);
+  return value;
+}
+
 /** Returns the median: the mean of the middle two for an even count, NaN for no values. */
 export function median(values: readonly number[]): number {
   const sorted = values.toSorted((left, right) => left - right);

@@ -4,7 +4,7 @@
  * counted in clock ticks of 10 ms on all usual kernels, so the measured work should take seconds.
  */
 import { execFileSync } from "node:child_process";
-import { readFileSync } from "node:fs";
+import { readFileSync, readdirSync } from "node:fs";
 
 /** Totals of one process. */
 export interface ProcessUsage {
@@ -29,6 +29,20 @@ export function readProcessUsage(pid: number): ProcessUsage {
     rssBytes: parseStatusBytes(status, "VmRSS"),
     rssPeakBytes: parseStatusBytes(status, "VmHWM"),
   };
+}
+
+/** Returns the processor time of the threads that compile in a JVM; 0 for other programs. */
+export function readCompilerSeconds(pid: number): number {
+  let ticks = 0;
+  for (const thread of readdirSync(`/proc/${pid}/task`)) {
+    try {
+      const stat = readFileSync(`/proc/${pid}/task/${thread}/stat`, "utf8");
+      if (/\(C[12] Compiler/.test(stat)) ticks += parseCpuTicks(stat);
+    } catch {
+      // The thread has ended since the listing.
+    }
+  }
+  return ticks / clockTicksPerSecond();
 }
 
 /**

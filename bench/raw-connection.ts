@@ -16,6 +16,7 @@ import {
   replyErrorCode,
   replyXid,
 } from "./raw-frames.ts";
+import type { OnFrame } from "./raw-frames.ts";
 
 /** Receives the replies of a connection. */
 export interface ReplySink {
@@ -48,13 +49,16 @@ export interface RawReply {
   readonly body: Buffer;
 }
 
-const READ_BUFFER_BYTES = 64 * 1024;
-const NOTIFICATION_XID_MAX = -1;
+/** All connections read into this buffer. A splitter copies what it needs afterwards. */
+const readBuffer = Buffer.allocUnsafe(2 * 1024 * 1024);
+const NOTIFICATION_XID = -1;
 /** The number of requests that `succeedAll` has in flight. */
 const BATCH = 1000;
 
 /** An open session. */
 export class RawConnection {
+  /** Receives the events of watches. */
+  onNotification: OnFrame | undefined;
   readonly #socket: Socket;
   readonly #splitter = new FrameSplitter();
   #sink: ReplySink | undefined;
@@ -77,11 +81,10 @@ export class RawConnection {
       host: options.host,
       port: options.port,
       onread: {
-        // One buffer for all reads, because the splitter copies what it needs afterwards.
-        buffer: Buffer.allocUnsafe(READ_BUFFER_BYTES),
-        callback: (bytes, buffer) => {
+        buffer: readBuffer,
+        callback: (bytes) => {
           try {
-            this.#splitter.push(Buffer.from(buffer.buffer, buffer.byteOffset, bytes), onFrame);
+            this.#splitter.push(readBuffer.subarray(0, bytes), onFrame);
           } catch (error) {
             this.#socket.destroy(error as Error);
           }
@@ -129,6 +132,11 @@ export class RawConnection {
   /** Sends replies to `sink` from now on. */
   setSink(sink: ReplySink): void {
     this.#sink = sink;
+  }
+
+  /** True once all frames given to {@link write} have been sent. */
+  get isFlushed(): boolean {
+    return this.#socket.writableLength === 0;
   }
 
   /** Writes complete frames; `frames` must not change until it has been sent. */
@@ -190,8 +198,8 @@ export class RawConnection {
   }
 
   #deliver(chunk: Buffer, start: number, end: number): void {
-    if (replyXid(chunk, start) > NOTIFICATION_XID_MAX) {
-      this.#sink?.onReply(chunk, start, end);
-    }
+    const xid = replyXid(chunk, start);
+    if (xid >= 0) this.#sink?.onReply(chunk, start, end);
+    else if (xid === NOTIFICATION_XID) this.onNotification?.(chunk, start, end);
   }
 }

@@ -9,11 +9,15 @@
 /** Operation codes used here. */
 const OpCode = {
   create: 1,
+  delete: 2,
   getData: 4,
   setData: 5,
   getChildren: 8,
   sync: 9,
+  getChildren2: 12,
+  multi: 14,
   auth: 100,
+  addWatch: 106,
   closeSession: -11,
 } as const;
 
@@ -25,6 +29,15 @@ export const XID_OFFSET = 4;
 
 /** Bytes of a reply header: xid, zxid, err. */
 export const REPLY_HEADER_BYTES = 16;
+
+/** Bytes of a node's stat. */
+export const STAT_BYTES = 68;
+
+/** Bytes before each part of a multi and after the last one: type, done, err. */
+export const MULTI_HEADER_BYTES = 9;
+
+/** Flags of a create. */
+export const EPHEMERAL_SEQUENTIAL = 3;
 
 const FRAME_BYTES_MAX = 16 * 1024 * 1024;
 const PASSWORD_BYTES = 16;
@@ -49,6 +62,31 @@ export function encodeGetChildren(xid: number, path: string): Buffer {
   return encodeRequest(xid, OpCode.getChildren, [encodeString(path), Buffer.of(0)]);
 }
 
+/** Encodes getChildren2, which also returns the stat, without a watch. */
+export function encodeGetChildren2(xid: number, path: string): Buffer {
+  return encodeRequest(xid, OpCode.getChildren2, [encodeString(path), Buffer.of(0)]);
+}
+
+/** Encodes addWatch for a persistent watch on one node. */
+export function encodeAddWatch(xid: number, path: string): Buffer {
+  return encodeRequest(xid, OpCode.addWatch, [encodeString(path), encodeInt32(0)]);
+}
+
+/** Encodes delete for any version. */
+export function encodeDelete(xid: number, path: string): Buffer {
+  return encodeRequest(xid, OpCode.delete, [encodeString(path), encodeInt32(-1)]);
+}
+
+/** Encodes a multi of the requests in `frames`. */
+export function encodeMulti(xid: number, frames: readonly Buffer[]): Buffer {
+  const none = encodeInt32(-1);
+  const parts = frames.flatMap((frame) => {
+    const [type, body] = [frame.subarray(8, 12), frame.subarray(12)];
+    return [type, Buffer.of(0), none, body];
+  });
+  return encodeRequest(xid, OpCode.multi, [...parts, none, Buffer.of(1), none]);
+}
+
 /** Encodes setData for any version. */
 export function encodeSetData(xid: number, path: string, data: Buffer): Buffer {
   return encodeRequest(xid, OpCode.setData, [
@@ -58,8 +96,8 @@ export function encodeSetData(xid: number, path: string, data: Buffer): Buffer {
   ]);
 }
 
-/** Encodes create of a persistent node on which everybody has all permissions. */
-export function encodeCreate(xid: number, path: string, data: Buffer): Buffer {
+/** Encodes create of a node, by default persistent, on which everybody has all permissions. */
+export function encodeCreate(xid: number, path: string, data: Buffer, flags = 0): Buffer {
   return encodeRequest(xid, OpCode.create, [
     encodeString(path),
     encodeBytes(data),
@@ -67,7 +105,7 @@ export function encodeCreate(xid: number, path: string, data: Buffer): Buffer {
     encodeInt32(PERMISSIONS_ALL),
     encodeString("world"),
     encodeString("anyone"),
-    encodeInt32(0),
+    encodeInt32(flags),
   ]);
 }
 

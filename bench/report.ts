@@ -1,19 +1,24 @@
 /**
- * Turns measured rounds into the result table: one row per side and load, then a row of ratios.
+ * Turns measured rounds into the detailed table: a line per row and side, then lines of ratios.
  * Figures are medians over the rounds of a side. The spread of the throughput (lowest to highest
  * round) stands beside it, so that a reader sees how far to trust a ratio.
  */
-import type { LoadResult } from "./load-run.ts";
+import { serverCpuUsPerOp } from "./loads/meter.ts";
+import type { LoadResult } from "./loads/meter.ts";
 import { formatCount, formatMebibytes, formatShort, median, sum } from "./numbers.ts";
-import type { SideName } from "./side.ts";
-import type { Mix } from "./workload.ts";
+import type { ContenderName } from "./rows/contender.ts";
+import type { Row } from "./rows/rows.ts";
 
-/** All rounds of one side under one load. */
+/** All rounds of one side. */
 export interface Series {
-  readonly side: SideName;
-  readonly serverCount: number;
-  readonly mix: Mix;
+  readonly side: ContenderName;
   readonly rounds: readonly LoadResult[];
+}
+
+/** The rounds of all sides in one row. */
+export interface RowResult {
+  readonly row: Row;
+  readonly series: readonly Series[];
 }
 
 /** The medians of a series. */
@@ -35,16 +40,13 @@ export interface Summary {
    * used.
    */
   readonly othersCpuShare: number;
-  /** Replies with an error code, over all rounds. */
-  readonly errors: number;
 }
 
 /** A table: the first row is the head. */
 export type Table = readonly (readonly string[])[];
 
 const HEAD = [
-  "Servers",
-  "Load",
+  "Row",
   "Side",
   "Ops/s",
   "Spread",
@@ -55,17 +57,12 @@ const HEAD = [
   "RSS MiB/server",
   "Peak RSS MiB",
   "Others' CPU",
-  "Errors",
 ] as const;
-
-/** The number of text columns at the left. Their cells are aligned left, those of numbers right. */
-const TEXT_COLUMNS = 3;
 
 /** Returns the medians of a series, which must have at least one round. */
 export function summarise({ rounds }: Series): Summary {
   const of = (pick: (round: LoadResult) => number): number[] => rounds.map(pick);
   const throughput = of((round) => round.opsPerSecond);
-  const cpuOf = ({ servers }: LoadResult): number => sum(servers.map((each) => each.cpuSeconds));
   const rssOf = ({ servers }: LoadResult): number =>
     sum(servers.map((each) => each.rssBytes)) / servers.length;
   const peaks = rounds.flatMap(({ servers }) => servers.map((each) => each.rssPeakBytes));
@@ -75,53 +72,53 @@ export function summarise({ rounds }: Series): Summary {
     opsPerSecondMax: Math.max(...throughput),
     p50Ms: median(of((round) => round.p50Ms)),
     p99Ms: median(of((round) => round.p99Ms)),
-    serverCpuUsPerOp: median(of((round) => (cpuOf(round) / round.ops) * 1e6)),
+    serverCpuUsPerOp: median(of(serverCpuUsPerOp)),
     loadCpuUsPerOp: median(of((round) => (round.loadCpuSeconds / round.ops) * 1e6)),
     rssBytes: median(of(rssOf)),
     rssPeakBytes: Math.max(...peaks),
     othersCpuShare: median(of((round) => round.othersCpuShare)),
-    errors: sum(of((round) => round.errors)),
   };
 }
 
-/**
- * Builds the whole table. Where both sides were measured, a row has the ratios of Ensemble to
- * ZooKeeper.
- */
-export function buildTable(allSeries: readonly Series[]): Table {
-  const rows: string[][] = [[...HEAD]];
-  for (const series of allSeries) {
-    rows.push(summaryRow(series, summarise(series)));
-    const ours = allSeries.find((each) => each.side === "ours" && isSameLoad(each, series));
-    if (series.side === "apache" && ours !== undefined) {
-      rows.push(ratioRow(series, summarise(ours), summarise(series)));
+/** Returns the medians of one side, if it was measured. */
+export function summaryOf({ series }: RowResult, name: ContenderName): Summary | undefined {
+  const found = series.find(({ side }) => side === name);
+  return found && summarise(found);
+}
+
+/** Builds the whole table, with the ratios of Ensemble to each other side. */
+export function buildTable(results: readonly RowResult[]): Table {
+  const lines: string[][] = [[...HEAD]];
+  for (const result of results) {
+    const { row, series } = result;
+    lines.push(...series.map((each) => [row.name, each.side, ...figureCells(summarise(each))]));
+    const ours = summaryOf(result, "ours");
+    if (ours === undefined) continue;
+    for (const other of series.filter(({ side }) => side !== "ours")) {
+      lines.push([row.name, `÷ ${other.side}`, ...ratioCells(ours, summarise(other))]);
     }
   }
-  return rows;
+  return lines;
 }
 
 /** Formats the table as aligned text. */
 export function formatText(table: Table): string {
-  const widths = columnWidths(table);
-  return table.map((row) => row.map((cell, at) => pad(cell, at, widths)).join("  ")).join("\n");
+  return align(table)
+    .map((row) => row.join("  "))
+    .join("\n");
 }
 
 /** Formats the table in Markdown. */
 export function formatMarkdown(table: Table): string {
-  const widths = columnWidths(table);
-  const line = (cells: readonly string[]): string => `| ${cells.join(" | ")} |`;
-  const rules = widths.map((width, at) =>
-    at < TEXT_COLUMNS ? "-".repeat(width) : `${"-".repeat(width - 1)}:`,
+  const [head = [], ...body] = align(table);
+  const rules = head.map(({ length }, at) =>
+    (isNumeric(table, at) ? ":" : "").padStart(length, "-"),
   );
-  const [head, ...body] = table.map((row) => line(row.map((cell, at) => pad(cell, at, widths))));
-  return [head, line(rules), ...body].join("\n");
+  return [head, rules, ...body].map((cells) => `| ${cells.join(" | ")} |`).join("\n");
 }
 
-function summaryRow(series: Series, summary: Summary): string[] {
+function figureCells(summary: Summary): string[] {
   return [
-    String(series.serverCount),
-    series.mix,
-    series.side,
     formatCount(summary.opsPerSecond),
     `${formatCount(summary.opsPerSecondMin)}–${formatCount(summary.opsPerSecondMax)}`,
     formatShort(summary.p50Ms),
@@ -131,17 +128,13 @@ function summaryRow(series: Series, summary: Summary): string[] {
     formatMebibytes(summary.rssBytes),
     formatMebibytes(summary.rssPeakBytes),
     `${formatCount(summary.othersCpuShare * 100)} %`,
-    formatCount(summary.errors),
   ];
 }
 
-function ratioRow(series: Series, ours: Summary, apache: Summary): string[] {
+function ratioCells(ours: Summary, other: Summary): string[] {
   const ratio = (pick: (summary: Summary) => number): string =>
-    `${(pick(ours) / pick(apache)).toFixed(2)}×`;
+    `${formatShort(pick(ours) / pick(other))}×`;
   return [
-    String(series.serverCount),
-    series.mix,
-    "ratio",
     ratio((summary) => summary.opsPerSecond),
     "",
     ratio((summary) => summary.p50Ms),
@@ -151,19 +144,19 @@ function ratioRow(series: Series, ours: Summary, apache: Summary): string[] {
     ratio((summary) => summary.rssBytes),
     ratio((summary) => summary.rssPeakBytes),
     "",
-    "",
   ];
 }
 
-function isSameLoad(left: Series, right: Series): boolean {
-  return left.serverCount === right.serverCount && left.mix === right.mix;
+/** Pads the cells: text is aligned left, numbers right. */
+function align(table: Table): Table {
+  return table.map((row) =>
+    row.map((cell, at) => {
+      const width = Math.max(3, ...table.map((each) => each[at]!.length));
+      return isNumeric(table, at) ? cell.padStart(width) : cell.padEnd(width);
+    }),
+  );
 }
 
-function columnWidths(table: Table): number[] {
-  return HEAD.map((_, at) => Math.max(3, ...table.map((row) => row[at]?.length ?? 0)));
-}
-
-function pad(cell: string, column: number, widths: readonly number[]): string {
-  const width = widths[column] ?? 0;
-  return column < TEXT_COLUMNS ? cell.padEnd(width) : cell.padStart(width);
+function isNumeric(table: Table, column: number): boolean {
+  return table.slice(1).every((row) => /^(-?\d|$)/.test(row[column]!));
 }

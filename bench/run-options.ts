@@ -1,92 +1,115 @@
 /** The command line of the side-by-side benchmark. */
-import { parseArgs } from "node:util";
-import { parseNumber } from "./numbers.ts";
+import { existsSync } from "node:fs";
+import path from "node:path";
+import { isDeepStrictEqual, parseArgs } from "node:util";
+import type { ZooCfg } from "../test/compat/support/member-layout.ts";
+import { parseCount, parseNumber } from "./numbers.ts";
+import type { ContenderName } from "./rows/contender.ts";
+import { ROWS, USUAL } from "./rows/rows.ts";
+import type { Row } from "./rows/rows.ts";
 import { SideName } from "./side.ts";
 import { Mix } from "./workload.ts";
 
 /** The parsed options. */
 export interface RunOptions {
-  readonly sides: readonly SideName[];
-  readonly serverCounts: readonly number[];
-  readonly mixes: readonly Mix[];
+  readonly sides: readonly ContenderName[];
+  readonly rows: readonly Row[];
   readonly rounds: number;
   readonly seconds: number;
   readonly warmUpSeconds: number;
-  /** Seconds of unmeasured load before the first round, for the JIT compilers of both sides. */
-  readonly firstLoadSeconds: number;
-  readonly connections: number;
-  readonly pipeline: number;
-  readonly valueBytes: number;
-  readonly nodes: number;
+  /** Seconds of unmeasured load before the first round. @default until the side is warm */
+  readonly firstLoadSeconds: number | undefined;
+  /** The checkout of the side "other". */
+  readonly against: string | undefined;
+  /** Further settings for the side "ours". */
+  readonly config: ZooCfg;
+  /** False to run the checkouts as they were last built. */
+  readonly build: boolean;
   /** File to which the report is also written, in Markdown. */
   readonly markdown: string | undefined;
   /** Folder for the servers' data. @default a temporary folder on a disk */
   readonly folder: string | undefined;
-  /** Whether the Ensemble servers run with the CPU profiler. */
+  /** Runs the side "ours" with the CPU profiler. */
   readonly profile: boolean;
 }
 
+const ROW_NAMES = ROWS.map(({ name }) => name);
+
 /** Text for `--help`. */
 export const RUN_USAGE = `npm run bench -- [options]
-  --quick                two rounds of 3 seconds
-  --side ours|apache|both      (both)
-  --servers 1,3          sizes of ensemble to compare (1,3)
-  --only reads|writes|creates|mixed    one kind of load (reads, then writes)
-  --rounds N             measured rounds per side; the median counts (5)
-  --seconds N            length of a round (8)
-  --warm-up N            seconds of load before each round (1)
-  --first-load N         seconds of unmeasured load on each side before round 1 (10; quick 4)
+  --rows NAME,…          ${ROW_NAMES.join(", ")} (all)
+  --quick                short rounds of the rows that have targets
+  --side NAME,…          ours, apache, both (both)
+  --against DIR          adds another checkout as the side "other"; --side is then ours by default
+  --set KEY=VALUE        a line of zoo.cfg for the side "ours" alone; may be repeated
+  --no-build             run the checkouts as they were last built
+  --rounds N             measured rounds per side; the median counts (3)
+  --seconds N            length of a round (2.5; quick 1.5)
+  --warm-up N            seconds of load before each round (0.3)
+  --first-load N         seconds of unmeasured load on each side before round 1 (until it is warm)
+  --folder DIR           where the servers' data goes (the temporary folder)
+  --markdown FILE        also write the report in Markdown
+  --profile              write CPU profiles of our servers, and say where
+Other loads. These change the rows of --rows, or else reads and writes on 1 and 3 servers.
+A row that differs from the named ones is marked with *.
+  --only MIX             instead of --rows: ${Object.values(Mix).join(", ")}
+  --servers N,…          sizes of ensemble
   --connections N        dealt out to the servers in turn (33)
   --pipeline N           requests in flight on each connection (16)
   --value-bytes N        size of each value (100)
-  --nodes N              nodes that are read and written (1000)
-  --folder DIR           where the servers' data goes (the temporary folder)
-  --markdown FILE        also write the report in Markdown
-  --profile              write CPU profiles of our servers, and say where`;
+  --nodes N              nodes that are read and written (1000)`;
+
+const FLAGS = {
+  rows: { type: "string" },
+  quick: { type: "boolean", default: false },
+  side: { type: "string" },
+  against: { type: "string" },
+  set: { type: "string", multiple: true },
+  "no-build": { type: "boolean", default: false },
+  rounds: { type: "string", default: "3" },
+  seconds: { type: "string" },
+  "warm-up": { type: "string", default: "0.3" },
+  "first-load": { type: "string" },
+  folder: { type: "string" },
+  markdown: { type: "string" },
+  profile: { type: "boolean", default: false },
+  only: { type: "string" },
+  servers: { type: "string" },
+  connections: { type: "string" },
+  pipeline: { type: "string" },
+  "value-bytes": { type: "string" },
+  nodes: { type: "string" },
+  help: { type: "boolean", default: false },
+} as const;
+
+type Values = ReturnType<typeof parseArgs<{ options: typeof FLAGS }>>["values"];
+
+const SHAPE_FLAGS = [
+  { flag: "connections", field: "connectionCount", min: 1, max: 10_000 },
+  { flag: "pipeline", field: "pipelineDepth", min: 1, max: 10_000 },
+  { flag: "value-bytes", field: "valueBytes", min: 0, max: 1_000_000 },
+  { flag: "nodes", field: "nodeCount", min: 1, max: 100_000 },
+] as const;
 
 /** Parses the arguments. Returns undefined for `--help`. @throws Error for a bad argument. */
 export function parseRunOptions(args: readonly string[]): RunOptions | undefined {
-  const { values } = parseArgs({
-    args: [...args],
-    options: {
-      quick: { type: "boolean", default: false },
-      side: { type: "string", default: "both" },
-      servers: { type: "string", default: "1,3" },
-      only: { type: "string" },
-      rounds: { type: "string" },
-      seconds: { type: "string" },
-      "warm-up": { type: "string", default: "1" },
-      "first-load": { type: "string" },
-      connections: { type: "string", default: "33" },
-      pipeline: { type: "string", default: "16" },
-      "value-bytes": { type: "string", default: "100" },
-      nodes: { type: "string", default: "1000" },
-      folder: { type: "string" },
-      markdown: { type: "string" },
-      profile: { type: "boolean", default: false },
-      help: { type: "boolean", default: false },
-    },
-  });
-  if (values.help) {
-    return undefined;
+  const { values } = parseArgs({ args: [...args], options: FLAGS });
+  if (values.help) return undefined;
+  const { against, "first-load": firstLoad } = values;
+  if (against !== undefined && !existsSync(path.join(against, "bin/ensemble"))) {
+    throw new RangeError(`Cannot read --against: "${against}" is not a checkout of Ensemble`);
   }
   return {
-    sides: parseSides(values.side),
-    serverCounts: values.servers.split(",").map((each) => parseNumber("--servers", each, 1, 7)),
-    mixes: values.only === undefined ? [Mix.reads, Mix.writes] : [parseMix(values.only)],
-    rounds: parseNumber("--rounds", values.rounds ?? (values.quick ? "2" : "5"), 1, 1000),
-    seconds: parseNumber("--seconds", values.seconds ?? (values.quick ? "3" : "8"), 0.1, 3600),
+    sides: parseContenders(values),
+    rows: parseRows(values),
+    rounds: parseCount("--rounds", values.rounds, 1, 1000),
+    seconds: parseNumber("--seconds", values.seconds ?? (values.quick ? "1.5" : "2.5"), 0.1, 3600),
     warmUpSeconds: parseNumber("--warm-up", values["warm-up"], 0, 600),
-    firstLoadSeconds: parseNumber(
-      "--first-load",
-      values["first-load"] ?? (values.quick ? "4" : "10"),
-      0.1,
-      600,
-    ),
-    connections: parseNumber("--connections", values.connections, 1, 10_000),
-    pipeline: parseNumber("--pipeline", values.pipeline, 1, 10_000),
-    valueBytes: parseNumber("--value-bytes", values["value-bytes"], 0, 1_000_000),
-    nodes: parseNumber("--nodes", values.nodes, 1, 100_000),
+    firstLoadSeconds:
+      firstLoad === undefined ? undefined : parseNumber("--first-load", firstLoad, 0.1, 600),
+    against,
+    config: Object.fromEntries((values.set ?? []).map(parseSetting)),
+    build: !values["no-build"],
     markdown: values.markdown,
     folder: values.folder,
     profile: values.profile,
@@ -95,22 +118,67 @@ export function parseRunOptions(args: readonly string[]): RunOptions | undefined
 
 /** Parses "ours", "apache" or "both". @throws RangeError for anything else. */
 export function parseSides(text: string): SideName[] {
-  switch (text) {
-    case "both":
-      return [SideName.ours, SideName.apache];
-    case "ours":
-      return [SideName.ours];
-    case "apache":
-      return [SideName.apache];
-    default:
-      throw new RangeError(`Cannot read --side: "${text}" is not ours, apache or both`);
-  }
+  const side = parseChoice("--side", text, ["ours", "apache", "both"]);
+  return side === "both" ? [SideName.ours, SideName.apache] : [side];
 }
 
-function parseMix(text: string): Mix {
-  const mix = Object.values(Mix).find((each) => each === text);
-  if (mix === undefined) {
-    throw new RangeError(`Cannot read --only: "${text}" is not ${Object.values(Mix).join(", ")}`);
+/** Returns `text` if it is one of `choices`. @throws RangeError that lists them. */
+export function parseChoice<T extends string>(
+  option: string,
+  text: string,
+  choices: readonly T[],
+): T {
+  const choice = choices.find((each) => each === text);
+  if (choice === undefined) {
+    throw new RangeError(`Cannot read ${option}: "${text}" is not one of ${choices.join(", ")}`);
   }
-  return mix;
+  return choice;
+}
+
+function parseContenders({ side, against }: Values): ContenderName[] {
+  const names = (side ?? (against === undefined ? "both" : "ours")).split(",");
+  const sides = new Set<ContenderName>(names.flatMap(parseSides));
+  if (against !== undefined) sides.add("other");
+  return [...sides];
+}
+
+function parseRows(values: Values): readonly Row[] {
+  const shape: Partial<Record<(typeof SHAPE_FLAGS)[number]["field"], number>> = {};
+  for (const { flag, field, min, max } of SHAPE_FLAGS) {
+    const text = values[flag];
+    if (text !== undefined) shape[field] = parseCount(`--${flag}`, text, min, max);
+  }
+  const sizes = values.servers?.split(",").map((each) => parseCount("--servers", each, 1, 7));
+  if (values.rows !== undefined) {
+    if (values.only !== undefined) throw new RangeError("Give either --rows or --only, not both");
+    const names = values.rows.split(",").map((name) => parseChoice("--rows", name, ROW_NAMES));
+    return ROWS.filter(({ name }) => names.includes(name)).flatMap((row) =>
+      (sizes ?? [row.serverCount]).map((serverCount) =>
+        identify({ ...row, ...shape, serverCount }),
+      ),
+    );
+  }
+  if (values.only === undefined && sizes === undefined && Object.keys(shape).length === 0) {
+    return values.quick ? ROWS.filter(({ target }) => target !== undefined) : ROWS;
+  }
+  const mixes =
+    values.only === undefined
+      ? [Mix.reads, Mix.writes]
+      : [parseChoice("--only", values.only, Object.values(Mix))];
+  return (sizes ?? [1, 3]).flatMap((serverCount) =>
+    mixes.map((mix) => identify({ ...USUAL, ...shape, name: mix, mix, serverCount })),
+  );
+}
+
+/** Returns the named row with this load, or else the row with a marked name and no target. */
+function identify(row: Row): Row {
+  const marks = { name: `${row.name.replace(/-\d$/, "")}-${row.serverCount}*`, target: undefined };
+  const marked = { ...row, ...marks };
+  return ROWS.find((named) => isDeepStrictEqual({ ...named, ...marks }, marked)) ?? marked;
+}
+
+function parseSetting(text: string): [string, string] {
+  const at = text.indexOf("=");
+  if (at < 1) throw new RangeError(`Cannot read --set: "${text}" is not KEY=VALUE`);
+  return [text.slice(0, at), text.slice(at + 1)];
 }

@@ -1,39 +1,30 @@
 /**
- * The side-by-side benchmark of Ensemble and Apache ZooKeeper. Starts the servers of both on the
- * same file system, loads them in turn with the same load generator, and prints medians and ratios.
- * Both sides run all the time, but only one is loaded at any moment. The side that goes first
- * alternates from round to round. Both use their default rules for flushing: every write is on disk
- * before its reply. `--help` lists the options.
+ * The side-by-side benchmark. Starts the servers of all sides on the same file system, measures
+ * the rows, and prints medians and ratios. docs/benchmarks.md has the method, `--help` the options.
  */
 import { mkdirSync, mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
-import { fileURLToPath } from "node:url";
 import { installApacheZooKeeper } from "../test/compat/support/apache-zookeeper.ts";
-import { runCommand } from "../test/compat/support/run-command.ts";
-import type { LoadResult } from "./load-run.ts";
+import { buildPackage, findBuiltPackage } from "./built-package.ts";
 import { describeMachine } from "./machine.ts";
-import { formatCount, formatShort } from "./numbers.ts";
 import { buildTable, formatMarkdown, formatText } from "./report.ts";
-import type { Series } from "./report.ts";
+import type { RowResult } from "./report.ts";
+import { startContender } from "./rows/contender.ts";
+import type { Contender, ContenderName, Setup } from "./rows/contender.ts";
+import { buildOverview } from "./rows/overview.ts";
+import { measureRow } from "./rows/rounds.ts";
+import type { Row } from "./rows/rows.ts";
+import { writeTlsFiles } from "./rows/tls-files.ts";
 import { RUN_USAGE, parseRunOptions } from "./run-options.ts";
 import type { RunOptions } from "./run-options.ts";
-import { SideName, startSide } from "./side.ts";
-import type { Side } from "./side.ts";
-import type { Mix } from "./workload.ts";
 import { openWorkspace } from "./workspace.ts";
 
-const LOAD_PROGRAM = fileURLToPath(new URL("./load.ts", import.meta.url));
-/**
- * Milliseconds that a load may take in addition to its warm-up and window, for connecting,
- * preparing and draining.
- */
-const LOAD_SLACK_MS = 60_000;
-/**
- * Milliseconds between two loads, for the side that was just loaded to finish its background work.
- */
-const PAUSE_MS = 500;
+/** A program that is built or installed. */
+interface Program {
+  readonly title: string;
+  start(setup: Setup): Promise<Contender>;
+}
 
 async function main(args: readonly string[]): Promise<void> {
   const options = parseRunOptions(args);
@@ -41,125 +32,103 @@ async function main(args: readonly string[]): Promise<void> {
     console.log(RUN_USAGE);
     return;
   }
-  const workspace = openWorkspace(options.folder);
-  const head = [
-    ...(await describeMachine(workspace.fileSystem)),
-    `Load: ${options.connections} connections, ${options.pipeline} in flight on each, ` +
-      `${options.valueBytes}-byte values, ${formatCount(options.nodes)} nodes`,
-    `Rounds: ${options.rounds} of ${options.seconds} s per side, alternating; medians`,
-  ];
-  if (options.sides.includes(SideName.apache)) {
-    head.push(`Compared with: Apache ZooKeeper ${(await installApacheZooKeeper()).version}`);
-  }
-  console.log(head.join("\n"));
-  const profileFolder = options.profile
+  const { folder, fileSystem } = openWorkspace(options.folder);
+  const head = await describeMachine(fileSystem);
+  const profiles = options.profile
     ? mkdtempSync(path.join(tmpdir(), "ensemble-profile-"))
     : undefined;
-  const allSeries: Series[] = [];
-  for (const serverCount of options.serverCounts) {
-    allSeries.push(
-      ...(await compare({ options, serverCount, folder: workspace.folder, profileFolder })),
-    );
+  const programs: Program[] = [];
+  for (const name of options.sides) programs.push(await prepare(name, options, profiles));
+  head.push(
+    `Command: ${["npm run bench --", ...args].join(" ")}`,
+    `Sides: ${programs.map(({ title }) => title).join(", ")}`,
+    `Rounds: ${options.rounds} of ${options.seconds} s per side, alternating; medians`,
+  );
+  console.log(head.join("\n"));
+  const results: RowResult[] = [];
+  for (const servers of new Set(options.rows.map(serversOf))) {
+    const rows = options.rows.filter((row) => serversOf(row) === servers);
+    results.push(...(await compare(programs, { ...options, rows }, path.join(folder, servers))));
   }
-  const table = buildTable(allSeries);
-  console.log(`\n${formatText(table)}`);
-  if (options.markdown !== undefined) {
-    writeMarkdown(options.markdown, head, formatMarkdown(table));
-  }
-  if (profileFolder !== undefined) {
-    console.log(`\nCPU profiles of our servers: ${profileFolder}`);
+  report(results, head, options);
+  if (profiles !== undefined) console.log(`\nCPU profiles of our servers: ${profiles}`);
+}
+
+/** Names the servers that a row needs. Rows that need the same ones share them. */
+function serversOf({ serverCount, hasTls }: Row): string {
+  return hasTls ? `${serverCount}-tls` : String(serverCount);
+}
+
+async function prepare(
+  name: ContenderName,
+  options: RunOptions,
+  profiles?: string,
+): Promise<Program> {
+  const build = options.build ? buildPackage : findBuiltPackage;
+  switch (name) {
+    case "ours": {
+      const ours = { built: await build(), config: options.config };
+      const start = (setup: Setup): Promise<Contender> => {
+        const nodeFlagsOf = (id: number): string[] =>
+          profiles === undefined
+            ? []
+            : ["--cpu-prof", `--cpu-prof-dir=${profiles}/${setup.serverCount}-${id}`];
+        return startContender(name, { ...setup, ...ours, nodeFlagsOf });
+      };
+      return { title: "Ensemble", start };
+    }
+    case "other": {
+      const built = await build(options.against);
+      return {
+        title: built.entryPoint,
+        start: (setup) => startContender(name, { ...setup, built }),
+      };
+    }
+    case "apache": {
+      const { version } = await installApacheZooKeeper();
+      return {
+        title: `Apache ZooKeeper ${version}`,
+        start: (setup) => startContender(name, setup),
+      };
+    }
   }
 }
 
-interface Comparison {
-  readonly options: RunOptions;
-  readonly serverCount: number;
-  readonly folder: string;
-  readonly profileFolder: string | undefined;
-}
-
-async function compare(comparison: Comparison): Promise<Series[]> {
-  const { options, serverCount, folder, profileFolder } = comparison;
-  const sides: Side[] = [];
+/** Measures rows that share their servers. */
+async function compare(
+  programs: readonly Program[],
+  options: RunOptions,
+  folder: string,
+): Promise<RowResult[]> {
+  const { serverCount, hasTls } = options.rows[0]!;
+  mkdirSync(folder);
+  const tls = hasTls ? writeTlsFiles(folder) : undefined;
+  const sides: Contender[] = [];
   try {
-    for (const name of options.sides) {
-      console.log(`\nStarting ${serverCount} of ${name}`);
-      const nodeFlagsOf = (id: number): string[] =>
-        profileFolder === undefined
-          ? []
-          : ["--cpu-prof", `--cpu-prof-dir=${path.join(profileFolder, `${serverCount}-${id}`)}`];
-      sides.push(await startSide({ name, serverCount, baseFolder: folder, nodeFlagsOf }));
+    console.log(`\nStarting ${serverCount} of each side${hasTls ? ", with TLS" : ""}`);
+    for (const [index, program] of programs.entries()) {
+      sides.push(
+        await program.start({ serverCount, tls, baseFolder: path.join(folder, `side-${index}`) }),
+      );
     }
-    const allSeries: Series[] = [];
-    for (const mix of options.mixes) {
-      allSeries.push(...(await compareUnder(mix, sides, options)));
-    }
-    return allSeries;
+    const results: RowResult[] = [];
+    for (const row of options.rows) results.push(await measureRow(row, sides, options));
+    return results;
   } finally {
     await Promise.all(sides.map((side) => side.stop()));
   }
 }
 
-async function compareUnder(
-  mix: Mix,
-  sides: readonly Side[],
-  options: RunOptions,
-): Promise<Series[]> {
-  const rounds = new Map(sides.map((side): [Side, LoadResult[]] => [side, []]));
-  for (const side of sides) {
-    await load(side, mix, { ...options, seconds: options.firstLoadSeconds });
-  }
-  for (let round = 0; round < options.rounds; round += 1) {
-    const order = round % 2 === 0 ? sides : sides.toReversed();
-    for (const side of order) {
-      await sleep(PAUSE_MS);
-      const result = await load(side, mix, options);
-      rounds.get(side)?.push(result);
-      console.log(describeRound(round, side, mix, result));
-    }
-  }
-  return sides.map((side) => ({
-    side: side.name,
-    serverCount: side.servers.length,
-    mix,
-    rounds: rounds.get(side) ?? [],
-  }));
-}
-
-async function load(side: Side, mix: Mix, options: RunOptions): Promise<LoadResult> {
-  const { seconds, warmUpSeconds } = options;
-  const flags: Record<string, string | number> = {
-    servers: side.connectString,
-    mix,
-    connections: options.connections,
-    pipeline: options.pipeline,
-    nodes: options.nodes,
-    "value-bytes": options.valueBytes,
-    "warm-up": warmUpSeconds,
-    seconds,
-    "server-pids": side.servers.map((server) => server.pid).join(","),
-  };
-  const args = Object.entries(flags).flatMap(([name, value]) => [`--${name}`, String(value)]);
-  const timeoutMs = (seconds + warmUpSeconds) * 1000 + LOAD_SLACK_MS;
-  const { stdout } = await runCommand(process.execPath, [LOAD_PROGRAM, ...args], { timeoutMs });
-  return JSON.parse(stdout) as LoadResult;
-}
-
-function describeRound(round: number, side: Side, mix: Mix, result: LoadResult): string {
-  return (
-    `  round ${round + 1}  ${side.servers.length} servers  ${mix}  ${side.name.padEnd(6)}  ` +
-    `${formatCount(result.opsPerSecond)} ops/s  p50 ${formatShort(result.p50Ms)} ms  ` +
-    `p99 ${formatShort(result.p99Ms)} ms  p99.9 ${formatShort(result.p999Ms)} ms  ` +
-    `others ${formatCount(result.othersCpuShare * 100)} %`
-  );
-}
-
-function writeMarkdown(file: string, head: readonly string[], table: string): void {
+function report(results: readonly RowResult[], head: readonly string[], options: RunOptions): void {
+  const details = buildTable(results);
+  const table = formatMarkdown(options.sides.includes("ours") ? buildOverview(results) : details);
+  console.log(`\n${formatText(details)}\n\n${table}`);
+  if (options.markdown === undefined) return;
   const date = new Date().toISOString().slice(0, 10);
   const list = head.map((line) => `- ${line}`).join("\n");
-  mkdirSync(path.dirname(path.resolve(file)), { recursive: true });
-  writeFileSync(file, `# Benchmark of ${date}\n\n${list}\n\n${table}\n`);
-  console.log(`\nWritten to ${file}`);
+  mkdirSync(path.dirname(path.resolve(options.markdown)), { recursive: true });
+  writeFileSync(options.markdown, `# Benchmark of ${date}\n\n${list}\n\n${table}\n`);
+  console.log(`\nWritten to ${options.markdown}`);
 }
 
 try {

@@ -3,17 +3,15 @@
  * between servers, and without any. Two ensembles of three take the same load in turn. The exit
  * code is 1 if the median ratio of reads or of writes is above the goal.
  */
-import { writeFileSync } from "node:fs";
 import path from "node:path";
-import { createSecureContext } from "node:tls";
 import { parseArgs } from "node:util";
 import type { ZooCfg } from "../test/compat/support/member-layout.ts";
-import { TestAuthority } from "../test/support/certificates.ts";
 import { buildPackage } from "./built-package.ts";
 import { runLoad } from "./load-run.ts";
 import type { Address, LoadOptions } from "./load-run.ts";
 import { describeMachine } from "./machine.ts";
 import { formatCount, formatShort, median, parseNumber, sum } from "./numbers.ts";
+import { writeTlsFiles } from "./rows/tls-files.ts";
 import { SideName, startSide } from "./side.ts";
 import { Mix } from "./workload.ts";
 import { openWorkspace } from "./workspace.ts";
@@ -60,21 +58,8 @@ async function start(
 }
 
 function startWithTls(): Promise<Servers> {
-  const authority = new TestAuthority();
-  const own = authority.issue({ subject: { CN: "bench" }, addresses: [HOST] });
-  const ca = authority.credentials.cert;
-  const [keys, trusted] = [path.join(folder, "keys.pem"), path.join(folder, "ca.pem")];
-  writeFileSync(keys, own.key + own.cert);
-  writeFileSync(trusted, ca);
-  const config = {
-    "client.portUnification": true,
-    "ssl.keyStore.location": keys,
-    "ssl.trustStore.location": trusted,
-    sslQuorum: true,
-    "ssl.quorum.keyStore.location": keys,
-    "ssl.quorum.trustStore.location": trusted,
-  };
-  return start("tls", config, { secureContext: createSecureContext({ ...own, ca }) });
+  const { config, secureContext } = writeTlsFiles(folder);
+  return start("tls", config, { secureContext });
 }
 
 /** Returns the microseconds of all servers per request, and the machine's share of other work. */

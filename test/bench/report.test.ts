@@ -4,6 +4,7 @@ import { formatShort, median, parseNumber } from "../../bench/numbers.ts";
 import { parseBusyTicks, parseCpuTicks, parseStatusBytes } from "../../bench/process-usage.ts";
 import { buildTable, formatMarkdown, formatText, summarise } from "../../bench/report.ts";
 import type { Series } from "../../bench/report.ts";
+import { ROWS } from "../../bench/rows/rows.ts";
 import { parseFileSystem } from "../../bench/workspace.ts";
 
 function round(opsPerSecond: number): LoadResult {
@@ -23,7 +24,11 @@ function round(opsPerSecond: number): LoadResult {
 }
 
 function series(side: Series["side"], opsPerSecond: readonly number[]): Series {
-  return { side, serverCount: 2, mix: "reads", rounds: opsPerSecond.map(round) };
+  return { side, rounds: opsPerSecond.map(round) };
+}
+
+function tableOf(...all: Series[]) {
+  return buildTable([{ row: ROWS[0]!, series: all }]);
 }
 
 describe("report", () => {
@@ -37,14 +42,14 @@ describe("report", () => {
   });
 
   test("buildTable() adds a row of ratios where both sides were measured", () => {
-    const table = buildTable([series("ours", [3_000]), series("apache", [1_000])]);
-    expect(table.map((row) => row[2])).toEqual(["Side", "ours", "apache", "ratio"]);
-    expect(table.at(-1)?.[3]).toBe("3.00×");
-    expect(buildTable([series("apache", [1_000])])).toHaveLength(2);
+    const table = tableOf(series("ours", [3_000]), series("apache", [1_000]));
+    expect(table.map((row) => row[1])).toEqual(["Side", "ours", "apache", "÷ apache"]);
+    expect(table.at(-1)?.[2]).toBe("3×");
+    expect(tableOf(series("apache", [1_000]))).toHaveLength(2);
   });
 
   test("formatText() and formatMarkdown() align the columns", () => {
-    const table = buildTable([series("ours", [3_000]), series("apache", [1_000])]);
+    const table = tableOf(series("ours", [3_000]), series("apache", [1_000]));
     for (const text of [formatText(table), formatMarkdown(table)]) {
       expect(new Set(text.split("\n").map((line) => line.length)).size).toBe(1);
     }

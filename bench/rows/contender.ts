@@ -1,0 +1,57 @@
+/** A side of the benchmark: running servers, and the load generator that speaks their protocol. */
+import { runAtRate, runLoad } from "../load-run.ts";
+import type { LoadOptions, LoadResult } from "../load-run.ts";
+import { runSessions, runWatches } from "../loads/crowds.ts";
+import { MANY_SESSIONS } from "../loads/sessions.ts";
+import { startSide } from "../side.ts";
+import type { SideOptions } from "../side.ts";
+import type { Row } from "./rows.ts";
+import type { TlsFiles } from "./tls-files.ts";
+
+/** "other" is another checkout of Ensemble. */
+export type ContenderName = "ours" | "other" | "apache";
+
+export type Timing = Pick<LoadOptions, "warmUpMs" | "measureMs">;
+
+/** The servers to start. */
+export interface Setup {
+  readonly serverCount: number;
+  readonly baseFolder: string;
+  readonly tls: TlsFiles | undefined;
+}
+
+export interface Contender {
+  readonly name: ContenderName;
+  readonly serverPids: readonly number[];
+  load(row: Row, timing: Timing): Promise<LoadResult>;
+  stop(): Promise<void>;
+}
+
+const LOADS: Record<Row["kind"], (options: LoadOptions & Row) => Promise<LoadResult>> = {
+  loop: runLoad,
+  rate: (options) => runAtRate(options, options.perSecond),
+  watches: runWatches,
+  sessions: runSessions,
+};
+
+/** Starts servers of Ensemble or ZooKeeper. */
+export async function startContender(
+  name: ContenderName,
+  { tls, ...options }: Setup & Omit<SideOptions, "name">,
+): Promise<Contender> {
+  const side = await startSide({
+    ...options,
+    name: name === "other" ? "ours" : name,
+    config: { ...MANY_SESSIONS, ...tls?.config, ...options.config },
+  });
+  const access = { host: "127.0.0.1", ...(tls && { secureContext: tls.secureContext }) };
+  const addresses = side.members.map(({ ports }) => ({ ...access, port: ports.client }));
+  const serverPids = side.servers.map(({ pid }) => pid);
+  return {
+    name,
+    serverPids,
+    load: (row, timing) =>
+      LOADS[row.kind]({ ...row, ...timing, addresses, serverPids, opsMax: Infinity }),
+    stop: () => side.stop(),
+  };
+}

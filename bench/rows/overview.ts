@@ -1,0 +1,59 @@
+/** The table for the documentation: a line per row with Ensemble's figures, ratios and verdict. */
+import { formatShort } from "../numbers.ts";
+import { summaryOf } from "../report.ts";
+import type { RowResult, Summary, Table } from "../report.ts";
+
+const RIVALS = [
+  { side: "apache", label: "ZK" },
+  { side: "other", label: "other" },
+] as const;
+
+const FIGURES = [
+  { name: "Ops", head: "Ops/s", of: (summary: Summary) => summary.opsPerSecond },
+  { name: "CPU", head: "CPU µs", of: (summary: Summary) => summary.serverCpuUsPerOp },
+  { name: "p99", head: "p99 ms", of: (summary: Summary) => summary.p99Ms },
+  { name: "RSS", head: "RSS MiB", of: (summary: Summary) => summary.rssBytes / 2 ** 20 },
+] as const;
+
+/** Builds the table. It leaves out the columns of sides that were not measured. */
+export function buildOverview(results: readonly RowResult[]): Table {
+  const head = FIGURES.flatMap((figure) => [
+    figure.head,
+    ...RIVALS.map(({ label }) => `${figure.name} ÷ ${label}`),
+  ]);
+  const lines = results.flatMap((result) => {
+    const ours = summaryOf(result, "ours");
+    if (ours === undefined) return [];
+    const rivals = RIVALS.map(({ side }) => summaryOf(result, side));
+    const cells = FIGURES.flatMap(({ of }) => [
+      formatShort(of(ours)),
+      ...rivals.map((rival) => (rival === undefined ? "" : formatShort(of(ours) / of(rival)))),
+    ]);
+    return [[result.row.name, ...cells, judge(result, ours)]];
+  });
+  return [["Row", ...head, "Verdict"], ...lines].map((cells) =>
+    cells.filter((_, at) => lines.some((line) => line[at] !== "")),
+  );
+}
+
+function judge(result: RowResult, ours: Summary): string {
+  if (result.series.length === 1) return "";
+  const behind = RIVALS.filter(({ side }) => {
+    const rival = summaryOf(result, side);
+    if (rival === undefined) return false;
+    return result.row.kind === "rate"
+      ? ours.p99Ms >= rival.p99Ms
+      : ours.opsPerSecond <= rival.opsPerSecond;
+  }).map(({ label }) => label);
+  const place = behind.length === 0 ? "ahead" : `**behind** ${behind.join(", ")}`;
+  const { target } = result.row;
+  const apache = summaryOf(result, "apache");
+  if (target === undefined || apache === undefined) return place;
+  const ratio = (figure: keyof Summary): number => ours[figure] / apache[figure];
+  const missed = [
+    ratio("opsPerSecond") < target.opsMin && `ops ≥ ${target.opsMin}`,
+    ratio("serverCpuUsPerOp") > target.cpuMax && `CPU ≤ ${target.cpuMax}`,
+    ratio("rssBytes") > target.rssMax && `RSS ≤ ${formatShort(target.rssMax)}`,
+  ].filter(Boolean);
+  return `${place}; ${missed.length === 0 ? "targets met" : `**misses** ${missed.join(", ")}`}`;
+}

@@ -1,0 +1,89 @@
+/** Measures one row: warms every side up, then loads them one at a time in alternating order. */
+import { setTimeout as sleep } from "node:timers/promises";
+import { inTime } from "../loads/in-time.ts";
+import { serverCpuUsPerOp } from "../loads/meter.ts";
+import type { LoadResult } from "../loads/meter.ts";
+import { formatCount, formatShort, sum } from "../numbers.ts";
+import { readCompilerSeconds, readProcessUsage } from "../process-usage.ts";
+import type { RowResult } from "../report.ts";
+import type { RunOptions } from "../run-options.ts";
+import type { Contender, Timing } from "./contender.ts";
+import type { Row } from "./rows.ts";
+
+/** Time for a load to connect, prepare and close. */
+const LOAD_SLACK_MS = 120_000;
+/** Time for the side that was just loaded to finish its background work. */
+const PAUSE_MS = 200;
+const WARM_UP_STEP_MS = 2000;
+const WARM_UP_MS_MAX = 40_000;
+/** A JVM is warm when its compilers take less than this share of its processor time. */
+const COMPILER_SHARE_MAX = 0.05;
+
+export async function measureRow(
+  row: Row,
+  sides: readonly Contender[],
+  options: RunOptions,
+): Promise<RowResult> {
+  const timing = { warmUpMs: options.warmUpSeconds * 1000, measureMs: options.seconds * 1000 };
+  for (const side of sides) {
+    if (options.firstLoadSeconds === undefined) await warmUp(side, row);
+    else await load(side, row, { warmUpMs: 0, measureMs: options.firstLoadSeconds * 1000 });
+  }
+  const series = sides.map(({ name }) => ({ side: name, rounds: new Array<LoadResult>() }));
+  for (let round = 1; round <= options.rounds; round++) {
+    for (const side of round % 2 === 1 ? sides : sides.toReversed()) {
+      await sleep(PAUSE_MS);
+      const result = await load(side, row, timing);
+      series[sides.indexOf(side)]!.rounds.push(result);
+      console.log(`  ${row.name}  round ${round}  ${side.name.padEnd(6)}  ${describe(result)}`);
+    }
+  }
+  return { row, series };
+}
+
+/** Loads a side for one step, and a JVM for as many more as it keeps compiling. */
+async function warmUp(side: Contender, row: Row): Promise<void> {
+  const read = () => ({
+    compiling: sum(side.serverPids.map(readCompilerSeconds)),
+    all: sum(side.serverPids.map((pid) => readProcessUsage(pid).cpuSeconds)),
+  });
+  const startMs = performance.now();
+  let share: number;
+  do {
+    const before = read();
+    await load(side, row, { warmUpMs: 0, measureMs: WARM_UP_STEP_MS });
+    const after = read();
+    share = (after.compiling - before.compiling) / (after.all - before.all);
+  } while (share > COMPILER_SHARE_MAX && performance.now() - startMs < WARM_UP_MS_MAX);
+  if (side.name === "apache") {
+    const seconds = formatCount((performance.now() - startMs) / 1000);
+    console.log(
+      `  ${row.name}  after ${seconds} s, compiling takes ${formatCount(share * 100)} % of the JVMs' CPU`,
+    );
+  }
+}
+
+async function load(side: Contender, row: Row, timing: Timing): Promise<LoadResult> {
+  try {
+    const timeoutMs = timing.warmUpMs + timing.measureMs + LOAD_SLACK_MS;
+    const result = await inTime("The result", side.load(row, timing), timeoutMs);
+    if (result.errors > 0) throw new Error(`${result.errors} of ${result.ops} operations failed`);
+    return result;
+  } catch (cause) {
+    throw new Error(`Cannot measure ${row.name} on ${side.name}: ${(cause as Error).message}`, {
+      cause,
+    });
+  }
+}
+
+function describe(result: LoadResult): string {
+  return [
+    `${formatCount(result.opsPerSecond)} ops/s`,
+    `servers ${formatShort(serverCpuUsPerOp(result))} µs`,
+    `load ${formatShort((result.loadCpuSeconds / result.ops) * 1e6)} µs`,
+    `p50 ${formatShort(result.p50Ms)} ms`,
+    `p99 ${formatShort(result.p99Ms)} ms`,
+    `p99.9 ${formatShort(result.p999Ms)} ms`,
+    `others ${formatCount(result.othersCpuShare * 100)} %`,
+  ].join("  ");
+}
