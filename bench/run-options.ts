@@ -39,12 +39,12 @@ const ROW_NAMES = ROWS.map(({ name }) => name);
 export const RUN_USAGE = `npm run bench -- [options]
   --rows NAME,…          ${ROW_NAMES.join(", ")} (all)
   --quick                short rounds of the rows that have targets
-  --side NAME,…          ours, apache, both (both)
+  --side NAME,…          ours, apache, etcd; both: the first two; all (all; quick both)
   --against DIR          adds another checkout as the side "other"; --side is then ours by default
   --set KEY=VALUE        a line of zoo.cfg for the side "ours" alone; may be repeated
   --no-build             run the checkouts as they were last built
   --rounds N             measured rounds per side; the median counts (3)
-  --seconds N            length of a round (2.5; quick 1.5)
+  --seconds N            length of a round (2; quick 1.5)
   --warm-up N            seconds of load before each round (0.3)
   --first-load N         seconds of unmeasured load on each side before round 1 (until it is warm)
   --folder DIR           where the servers' data goes (the temporary folder)
@@ -84,6 +84,14 @@ const FLAGS = {
 
 type Values = ReturnType<typeof parseArgs<{ options: typeof FLAGS }>>["values"];
 
+const SIDES: Record<string, readonly ContenderName[]> = {
+  ours: ["ours"],
+  apache: ["apache"],
+  etcd: ["etcd"],
+  both: ["ours", "apache"],
+  all: ["ours", "apache", "etcd"],
+};
+
 const SHAPE_FLAGS = [
   { flag: "connections", field: "connectionCount", min: 1, max: 10_000 },
   { flag: "pipeline", field: "pipelineDepth", min: 1, max: 10_000 },
@@ -103,7 +111,7 @@ export function parseRunOptions(args: readonly string[]): RunOptions | undefined
     sides: parseContenders(values),
     rows: parseRows(values),
     rounds: parseCount("--rounds", values.rounds, 1, 1000),
-    seconds: parseNumber("--seconds", values.seconds ?? (values.quick ? "1.5" : "2.5"), 0.1, 3600),
+    seconds: parseNumber("--seconds", values.seconds ?? (values.quick ? "1.5" : "2"), 0.1, 3600),
     warmUpSeconds: parseNumber("--warm-up", values["warm-up"], 0, 600),
     firstLoadSeconds:
       firstLoad === undefined ? undefined : parseNumber("--first-load", firstLoad, 0.1, 600),
@@ -135,9 +143,11 @@ export function parseChoice<T extends string>(
   return choice;
 }
 
-function parseContenders({ side, against }: Values): ContenderName[] {
-  const names = (side ?? (against === undefined ? "both" : "ours")).split(",");
-  const sides = new Set<ContenderName>(names.flatMap(parseSides));
+function parseContenders({ side, against, quick }: Values): ContenderName[] {
+  const usual = quick ? "both" : "all";
+  const names = (side ?? (against === undefined ? usual : "ours")).split(",");
+  const choices = names.map((name) => parseChoice("--side", name, Object.keys(SIDES)));
+  const sides = new Set(choices.flatMap((choice) => SIDES[choice]!));
   if (against !== undefined) sides.add("other");
   return [...sides];
 }

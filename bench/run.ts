@@ -6,7 +6,10 @@ import { mkdirSync, mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { installApacheZooKeeper } from "../test/compat/support/apache-zookeeper.ts";
+import { MissingToolError } from "../test/compat/support/missing-tools.ts";
 import { buildPackage, findBuiltPackage } from "./built-package.ts";
+import { startEtcd } from "./etcd/cluster.ts";
+import { installEtcd } from "./etcd/install.ts";
 import { describeMachine } from "./machine.ts";
 import { buildTable, formatMarkdown, formatText } from "./report.ts";
 import type { RowResult } from "./report.ts";
@@ -38,7 +41,15 @@ async function main(args: readonly string[]): Promise<void> {
     ? mkdtempSync(path.join(tmpdir(), "ensemble-profile-"))
     : undefined;
   const programs: Program[] = [];
-  for (const name of options.sides) programs.push(await prepare(name, options, profiles));
+  for (const name of options.sides) {
+    try {
+      programs.push(await prepare(name, options, profiles));
+    } catch (error) {
+      const isOptional = name === "etcd" && options.sides.length > 1;
+      if (!(isOptional && error instanceof MissingToolError)) throw error;
+      head.push(`!!! etcd is SKIPPED. ${error.message}`);
+    }
+  }
   head.push(
     `Command: ${["npm run bench --", ...args].join(" ")}`,
     `Sides: ${programs.map(({ title }) => title).join(", ")}`,
@@ -84,6 +95,10 @@ async function prepare(
         start: (setup) => startContender(name, { ...setup, built }),
       };
     }
+    case "etcd": {
+      const etcd = await installEtcd();
+      return { title: `etcd ${etcd.version}`, start: (setup) => startEtcd(etcd, setup) };
+    }
     case "apache": {
       const { version } = await installApacheZooKeeper();
       return {
@@ -122,7 +137,7 @@ async function compare(
 function report(results: readonly RowResult[], head: readonly string[], options: RunOptions): void {
   const details = buildTable(results);
   const table = formatMarkdown(options.sides.includes("ours") ? buildOverview(results) : details);
-  console.log(`\n${formatText(details)}\n\n${table}`);
+  console.log(`\n${head.join("\n")}\n\n${formatText(details)}\n\n${table}`);
   if (options.markdown === undefined) return;
   const date = new Date().toISOString().slice(0, 10);
   const list = head.map((line) => `- ${line}`).join("\n");

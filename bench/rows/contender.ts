@@ -9,7 +9,7 @@ import type { Row } from "./rows.ts";
 import type { TlsFiles } from "./tls-files.ts";
 
 /** "other" is another checkout of Ensemble. */
-export type ContenderName = "ours" | "other" | "apache";
+export type ContenderName = "ours" | "other" | "apache" | "etcd";
 
 export type Timing = Pick<LoadOptions, "warmUpMs" | "measureMs">;
 
@@ -36,7 +36,7 @@ const LOADS: Record<Row["kind"], (options: LoadOptions & Row) => Promise<LoadRes
 
 /** Starts servers of Ensemble or ZooKeeper. */
 export async function startContender(
-  name: ContenderName,
+  name: Exclude<ContenderName, "etcd">,
   { tls, ...options }: Setup & Omit<SideOptions, "name">,
 ): Promise<Contender> {
   const side = await startSide({

@@ -5,6 +5,7 @@ import type { RowResult, Summary, Table } from "../report.ts";
 
 const RIVALS = [
   { side: "apache", label: "ZK" },
+  { side: "etcd", label: "etcd" },
   { side: "other", label: "other" },
 ] as const;
 

@@ -14,7 +14,8 @@ import type { Row } from "./rows.ts";
 const LOAD_SLACK_MS = 120_000;
 /** Time for the side that was just loaded to finish its background work. */
 const PAUSE_MS = 200;
-const WARM_UP_STEP_MS = 2000;
+/** V8 needs some seconds to compile the hot paths. etcd is compiled already. */
+const WARM_UP_STEP_MS = { ours: 4000, other: 4000, apache: 2000, etcd: 1000 };
 const WARM_UP_MS_MAX = 40_000;
 /** A JVM is warm when its compilers take less than this share of its processor time. */
 const COMPILER_SHARE_MAX = 0.05;
@@ -51,7 +52,7 @@ async function warmUp(side: Contender, row: Row): Promise<void> {
   let share: number;
   do {
     const before = read();
-    await load(side, row, { warmUpMs: 0, measureMs: WARM_UP_STEP_MS });
+    await load(side, row, { warmUpMs: 0, measureMs: WARM_UP_STEP_MS[side.name] });
     const after = read();
     share = (after.compiling - before.compiling) / (after.all - before.all);
   } while (share > COMPILER_SHARE_MAX && performance.now() - startMs < WARM_UP_MS_MAX);
