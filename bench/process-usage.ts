@@ -5,6 +5,7 @@
  */
 import { execFileSync } from "node:child_process";
 import { readFileSync, readdirSync } from "node:fs";
+import { sum } from "./numbers.ts";
 
 /** Totals of one process. */
 export interface ProcessUsage {
@@ -33,16 +34,25 @@ export function readProcessUsage(pid: number): ProcessUsage {
 
 /** Returns the processor time of the threads that compile in a JVM; 0 for other programs. */
 export function readCompilerSeconds(pid: number): number {
-  let ticks = 0;
-  for (const thread of readdirSync(`/proc/${pid}/task`)) {
+  const compilers = readThreadFiles(pid, "stat").filter((stat) => /\(C[12] Compiler/.test(stat));
+  return sum(compilers.map(parseCpuTicks)) / clockTicksPerSecond();
+}
+
+/** Returns the processor time of the threads that exist now, more finely than in clock ticks. */
+export function readLiveThreadSeconds(pid: number): number {
+  return sum(readThreadFiles(pid, "schedstat").map((text) => parseInt(text, 10))) / 1e9;
+}
+
+function readThreadFiles(pid: number, name: string): string[] {
+  return readdirSync(`/proc/${pid}/task`).flatMap((thread) => {
     try {
-      const stat = readFileSync(`/proc/${pid}/task/${thread}/stat`, "utf8");
-      if (/\(C[12] Compiler/.test(stat)) ticks += parseCpuTicks(stat);
-    } catch {
-      // The thread has ended since the listing.
+      return readFileSync(`/proc/${pid}/task/${thread}/${name}`, "utf8");
+    } catch (error) {
+      // Any thread but the main one may have ended since the listing.
+      if (Number(thread) === pid) throw error;
+      return [];
     }
-  }
-  return ticks / clockTicksPerSecond();
+  });
 }
 
 /**

@@ -19,6 +19,8 @@ export interface Series {
 export interface RowResult {
   readonly row: Row;
   readonly series: readonly Series[];
+  /** True if ZooKeeper was still compiling when the rounds began. */
+  readonly isJvmCold?: boolean;
 }
 
 /** The medians of a series. */

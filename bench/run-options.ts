@@ -1,10 +1,11 @@
 /** The command line of the side-by-side benchmark. */
-import { existsSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import path from "node:path";
 import { isDeepStrictEqual, parseArgs } from "node:util";
 import type { ZooCfg } from "../test/compat/support/member-layout.ts";
 import { parseCount, parseNumber } from "./numbers.ts";
 import type { ContenderName } from "./rows/contender.ts";
+import { Guard, RECORD_PAGE } from "./rows/guard.ts";
 import { ROWS, USUAL } from "./rows/rows.ts";
 import type { Row } from "./rows/rows.ts";
 import { SideName } from "./side.ts";
@@ -14,6 +15,8 @@ import { Mix } from "./workload.ts";
 export interface RunOptions {
   readonly sides: readonly ContenderName[];
   readonly rows: readonly Row[];
+  /** Judges the rows. Only a quick run of named rows beside ZooKeeper has one. */
+  readonly guard: Guard | undefined;
   readonly rounds: number;
   readonly seconds: number;
   readonly warmUpSeconds: number;
@@ -38,12 +41,12 @@ const ROW_NAMES = ROWS.map(({ name }) => name);
 /** Text for `--help`. */
 export const RUN_USAGE = `npm run bench -- [options]
   --rows NAME,…          ${ROW_NAMES.join(", ")} (all)
-  --quick                short rounds of the rows that have targets
+  --quick                the guard: fails if a row with targets costs more CPU than recorded
   --side NAME,…          ours, apache, etcd; both: the first two; all (all; quick both)
   --against DIR          adds another checkout as the side "other"; --side is then ours by default
   --set KEY=VALUE        a line of zoo.cfg for the side "ours" alone; may be repeated
   --no-build             run the checkouts as they were last built
-  --rounds N             measured rounds per side; the median counts (3)
+  --rounds N             measured rounds per side; the median counts (3; quick at most 5)
   --seconds N            length of a round (2; quick 1.5)
   --warm-up N            seconds of load before each round (0.3)
   --first-load N         seconds of unmeasured load on each side before round 1 (until it is warm)
@@ -66,7 +69,7 @@ const FLAGS = {
   against: { type: "string" },
   set: { type: "string", multiple: true },
   "no-build": { type: "boolean", default: false },
-  rounds: { type: "string", default: "3" },
+  rounds: { type: "string" },
   seconds: { type: "string" },
   "warm-up": { type: "string", default: "0.3" },
   "first-load": { type: "string" },
@@ -107,16 +110,21 @@ export function parseRunOptions(args: readonly string[]): RunOptions | undefined
   if (against !== undefined && !existsSync(path.join(against, "bin/ensemble"))) {
     throw new RangeError(`Cannot read --against: "${against}" is not a checkout of Ensemble`);
   }
+  const [sides, rows] = [parseContenders(values), parseRows(values)];
+  const isComparable =
+    sides.includes("ours") && sides.includes("apache") && rows.every((row) => ROWS.includes(row));
+  const page = path.join(import.meta.dirname, "..", RECORD_PAGE);
   return {
-    sides: parseContenders(values),
-    rows: parseRows(values),
-    rounds: parseCount("--rounds", values.rounds, 1, 1000),
+    sides,
+    rows,
+    guard: values.quick && isComparable ? new Guard(readFileSync(page, "utf8"), rows) : undefined,
+    rounds: parseCount("--rounds", values.rounds ?? (values.quick ? "5" : "3"), 1, 1000),
     seconds: parseNumber("--seconds", values.seconds ?? (values.quick ? "1.5" : "2"), 0.1, 3600),
     warmUpSeconds: parseNumber("--warm-up", values["warm-up"], 0, 600),
     firstLoadSeconds:
       firstLoad === undefined ? undefined : parseNumber("--first-load", firstLoad, 0.1, 600),
     against,
-    config: Object.fromEntries((values.set ?? []).map(parseSetting)),
+    config: parseSettings(values.set),
     build: !values["no-build"],
     markdown: values.markdown,
     folder: values.folder,
@@ -185,6 +193,11 @@ function identify(row: Row): Row {
   const marks = { name: `${row.name.replace(/-\d$/, "")}-${row.serverCount}*`, target: undefined };
   const marked = { ...row, ...marks };
   return ROWS.find((named) => isDeepStrictEqual({ ...named, ...marks }, marked)) ?? marked;
+}
+
+/** Parses the values of `--set`. @throws RangeError for one that is not KEY=VALUE. */
+export function parseSettings(texts: readonly string[] = []): ZooCfg {
+  return Object.fromEntries(texts.map(parseSetting));
 }
 
 function parseSetting(text: string): [string, string] {

@@ -15,6 +15,8 @@ import { buildTable, formatMarkdown, formatText } from "./report.ts";
 import type { RowResult } from "./report.ts";
 import { startContender } from "./rows/contender.ts";
 import type { Contender, ContenderName, Setup } from "./rows/contender.ts";
+import { RECORD_PAGE } from "./rows/guard.ts";
+import type { Guard } from "./rows/guard.ts";
 import { buildOverview } from "./rows/overview.ts";
 import { measureRow } from "./rows/rounds.ts";
 import type { Row } from "./rows/rows.ts";
@@ -53,7 +55,7 @@ async function main(args: readonly string[]): Promise<void> {
   head.push(
     `Command: ${["npm run bench --", ...args].join(" ")}`,
     `Sides: ${programs.map(({ title }) => title).join(", ")}`,
-    `Rounds: ${options.rounds} of ${options.seconds} s per side, alternating; medians`,
+    `Rounds: ${options.guard ? "at most " : ""}${options.rounds} of ${options.seconds} s per side, alternating; medians`,
   );
   console.log(head.join("\n"));
   const results: RowResult[] = [];
@@ -63,6 +65,15 @@ async function main(args: readonly string[]): Promise<void> {
   }
   report(results, head, options);
   if (profiles !== undefined) console.log(`\nCPU profiles of our servers: ${profiles}`);
+  if (options.guard !== undefined) enforce(options.guard, results);
+}
+
+function enforce(guard: Guard, results: readonly RowResult[]): void {
+  console.log(`\n${results.map((result) => guard.describe(result)).join("\n")}`);
+  const failed = results.filter((result) => !guard.passes(result)).map(({ row }) => row.name);
+  if (failed.length > 0) {
+    throw new Error(`More CPU per operation than ${RECORD_PAGE} allows in ${failed.join(", ")}`);
+  }
 }
 
 /** Names the servers that a row needs. Rows that need the same ones share them. */

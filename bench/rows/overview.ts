@@ -30,7 +30,8 @@ export function buildOverview(results: readonly RowResult[]): Table {
       formatShort(of(ours)),
       ...rivals.map((rival) => (rival === undefined ? "" : formatShort(of(ours) / of(rival)))),
     ]);
-    return [[result.row.name, ...cells, judge(result, ours)]];
+    const caveat = result.isJvmCold === true ? "; cold JVM" : "";
+    return [[result.row.name, ...cells, judge(result, ours) + caveat]];
   });
   return [["Row", ...head, "Verdict"], ...lines].map((cells) =>
     cells.filter((_, at) => lines.some((line) => line[at] !== "")),

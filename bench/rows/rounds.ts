@@ -17,6 +17,8 @@ const PAUSE_MS = 200;
 /** V8 needs some seconds to compile the hot paths. etcd is compiled already. */
 const WARM_UP_STEP_MS = { ours: 4000, other: 4000, apache: 2000, etcd: 1000 };
 const WARM_UP_MS_MAX = 40_000;
+/** This long after its start, the guard no longer waits for a JVM. A cold one cannot fail it. */
+const GUARD_PATIENCE_MS = 140_000;
 /** A JVM is warm when its compilers take less than this share of its processor time. */
 const COMPILER_SHARE_MAX = 0.05;
 
@@ -26,9 +28,13 @@ export async function measureRow(
   options: RunOptions,
 ): Promise<RowResult> {
   const timing = { warmUpMs: options.warmUpSeconds * 1000, measureMs: options.seconds * 1000 };
+  let isJvmCold = false;
   for (const side of sides) {
-    if (options.firstLoadSeconds === undefined) await warmUp(side, row);
-    else await load(side, row, { warmUpMs: 0, measureMs: options.firstLoadSeconds * 1000 });
+    if (options.firstLoadSeconds !== undefined) {
+      await load(side, row, { warmUpMs: 0, measureMs: options.firstLoadSeconds * 1000 });
+    } else if (!(await warmUp(side, row, options.guard ? GUARD_PATIENCE_MS : Infinity))) {
+      isJvmCold = true;
+    }
   }
   const series = sides.map(({ name }) => ({ side: name, rounds: new Array<LoadResult>() }));
   for (let round = 1; round <= options.rounds; round++) {
@@ -38,30 +44,33 @@ export async function measureRow(
       series[sides.indexOf(side)]!.rounds.push(result);
       console.log(`  ${row.name}  round ${round}  ${side.name.padEnd(6)}  ${describe(result)}`);
     }
+    if (options.guard?.passes({ row, series }) === true) break;
   }
-  return { row, series };
+  return { row, series, isJvmCold };
 }
 
-/** Loads a side for one step, and a JVM for as many more as it keeps compiling. */
-async function warmUp(side: Contender, row: Row): Promise<void> {
+/** Loads a side for one step, and a JVM while it compiles. Returns false if time runs out. */
+async function warmUp(side: Contender, row: Row, deadlineMs: number): Promise<boolean> {
   const read = () => ({
     compiling: sum(side.serverPids.map(readCompilerSeconds)),
     all: sum(side.serverPids.map((pid) => readProcessUsage(pid).cpuSeconds)),
   });
   const startMs = performance.now();
+  const endMs = Math.min(deadlineMs, startMs + WARM_UP_MS_MAX);
   let share: number;
   do {
     const before = read();
     await load(side, row, { warmUpMs: 0, measureMs: WARM_UP_STEP_MS[side.name] });
     const after = read();
     share = (after.compiling - before.compiling) / (after.all - before.all);
-  } while (share > COMPILER_SHARE_MAX && performance.now() - startMs < WARM_UP_MS_MAX);
+  } while (share > COMPILER_SHARE_MAX && performance.now() < endMs);
   if (side.name === "apache") {
     const seconds = formatCount((performance.now() - startMs) / 1000);
     console.log(
       `  ${row.name}  after ${seconds} s, compiling takes ${formatCount(share * 100)} % of the JVMs' CPU`,
     );
   }
+  return share <= COMPILER_SHARE_MAX;
 }
 
 async function load(side: Contender, row: Row, timing: Timing): Promise<LoadResult> {

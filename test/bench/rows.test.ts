@@ -1,0 +1,148 @@
+import { describe, expect, test, vi } from "vitest";
+import type { LoadResult } from "../../bench/load-run.ts";
+import { formatMarkdown } from "../../bench/report.ts";
+import type { RowResult } from "../../bench/report.ts";
+import type { Contender } from "../../bench/rows/contender.ts";
+import { Guard } from "../../bench/rows/guard.ts";
+import { buildOverview } from "../../bench/rows/overview.ts";
+import { measureRow } from "../../bench/rows/rounds.ts";
+import { ROWS } from "../../bench/rows/rows.ts";
+import { parseRunOptions } from "../../bench/run-options.ts";
+
+const rowNamed = (name: string) => ROWS.find((row) => row.name === name)!;
+const reads = rowNamed("reads-1");
+const parse = (line: string) => parseRunOptions(line.split(" "))!;
+
+/** A round in which every cost is proportional to `us`. */
+function round(us: number, differences: Partial<LoadResult> = {}): LoadResult {
+  const servers = [{ pid: 1, cpuSeconds: us, rssBytes: us, rssPeakBytes: us }];
+  const times = { seconds: us, p50Ms: us, p99Ms: us, p999Ms: us, loadCpuSeconds: 1 };
+  return {
+    ...times,
+    servers,
+    ops: 1e6,
+    opsPerSecond: 1e6 / us,
+    errors: 0,
+    othersCpuShare: 0,
+    ...differences,
+  };
+}
+
+function result(ours: LoadResult[], apache = ours.map(() => round(100)), row = reads): RowResult {
+  return {
+    row,
+    series: [
+      { side: "ours", rounds: ours },
+      { side: "apache", rounds: apache },
+    ],
+  };
+}
+
+const rounds = (...costs: number[]) => costs.map((us) => round(us));
+const table = formatMarkdown(buildOverview([result(rounds(10))]));
+const guard = new Guard(`# Page\n\n| reads-1 | 9 | 9 | 9 | 9 |\n\n${table}\n`, [reads]);
+
+describe("the guard, with a printed table of the ratio 0.1", () => {
+  test("fails a row whose rounds are all above 1.3 times of it", () => {
+    const slow = result(rounds(13.1, 14));
+    expect(guard.passes(slow)).toBe(false);
+    expect(guard.describe(slow)).toBe(
+      "reads-1 FAILS: CPU ÷ ZK is 0.131 (limit 0.13), 0.14 (limit 0.13)",
+    );
+  });
+
+  test("passes a row with one round within the limit", () => {
+    expect(guard.passes(result(rounds(30, 30, 12.9)))).toBe(true);
+  });
+
+  test("compares a round only with ZooKeeper's round of the same time", () => {
+    expect(guard.passes(result(rounds(30), rounds(300)))).toBe(true);
+    expect(guard.passes(result(rounds(14, 42), rounds(100, 300)))).toBe(false);
+  });
+
+  test("allows twice the ratio on a busy machine, and no more", () => {
+    const busy = (us: number) => result([round(us, { othersCpuShare: 0.3 })]);
+    expect(guard.describe(busy(19))).toMatch(/passes.*BUSY/);
+    expect(guard.passes(busy(21))).toBe(false);
+  });
+
+  test("fails a server that answers nothing", () => {
+    expect(guard.passes(result([round(0, { ops: 0 })]))).toBe(false);
+  });
+
+  test("refuses a page without the row, or without the table", () => {
+    expect(() => new Guard(table, [rowNamed("locks")])).toThrow("Cannot guard locks");
+    expect(() => new Guard("# Page", [reads])).toThrow("Cannot guard reads-1");
+  });
+});
+
+describe("measureRow()", () => {
+  /** Returns the order of the loads. The first of `ours` is the warm-up. */
+  async function measure(ours: LoadResult[]): Promise<string[]> {
+    const order: string[] = [];
+    const sides = (["ours", "apache"] as const).map((name): Contender => ({
+      name,
+      serverPids: [],
+      load: async () => {
+        order.push(name);
+        return name === "ours" ? ours.shift()! : round(100);
+      },
+      stop: async () => undefined,
+    }));
+    const log = vi.spyOn(console, "log").mockReturnValue();
+    await measureRow(reads, sides, { ...parse("--first-load 1"), guard }).finally(() =>
+      log.mockRestore(),
+    );
+    return order;
+  }
+
+  test("alternates, and ends at the first round that the guard passes", async () => {
+    const order = await measure(rounds(10, 20, 10, 10));
+    expect(order.slice(2)).toEqual(["ours", "apache", "apache", "ours"]);
+  });
+
+  test("rejects a load with a failed operation", async () => {
+    await expect(measure([round(10, { errors: 1 })])).rejects.toThrow("reads-1 on ours: 1 of");
+  });
+});
+
+test.each([
+  ["reads-1", round(5), "ahead; targets met"],
+  ["reads-1", round(10), "ahead; **misses** CPU ≤ 0.08"],
+  ["reads-1", round(50), "ahead; **misses** ops ≥ 7, CPU ≤ 0.08, RSS ≤ 0.333"],
+  ["locks", round(101), "**behind** ZK"],
+  ["paced", round(50, { p99Ms: 101 }), "**behind** ZK"],
+])("the overview judges %s, case %#", (name, ours, verdict) => {
+  expect(buildOverview([result([ours], undefined, rowNamed(name))])[1]!.at(-1)).toBe(verdict);
+});
+
+test("the overview marks a row that was measured beside a cold JVM", () => {
+  expect(buildOverview([{ ...result(rounds(5)), isJvmCold: true }])[1]!.at(-1)).toMatch(
+    /cold JVM$/,
+  );
+});
+
+describe("options", () => {
+  test("--quick finds its rows in the documentation, and leaves etcd out", () => {
+    expect(parse("--quick")).toMatchObject({ guard: expect.any(Guard), sides: ["ours", "apache"] });
+    expect(parse("--quick --side ours").guard).toBeUndefined();
+    expect(parse("--quick --pipeline 2").guard).toBeUndefined();
+  });
+
+  test.each([
+    ["--rows locks,reads-1", ["reads-1", "locks"]],
+    ["--only writes", ["writes-1", "writes-3"]],
+    ["--servers 3", ["reads-3*", "writes-3"]],
+    ["--rows locks --servers 1,3", ["locks-1*", "locks"]],
+    ["--rows writes-3 --value-bytes 5", ["writes-3*"]],
+  ])("%s selects %j", (line, names) => {
+    expect(parse(line).rows.map(({ name }) => name)).toEqual(names);
+  });
+
+  test.each(["--rows x", "--side x", "--set x", "--against x", "--servers 1.5"])(
+    "%s is refused",
+    (line) => {
+      expect(() => parse(line)).toThrow(`Cannot read ${line.replace(" ", ': "')}"`);
+    },
+  );
+});
