@@ -16,7 +16,7 @@ const LOAD_SLACK_MS = 120_000;
 const PAUSE_MS = 200;
 /** V8 needs some seconds to compile the hot paths. etcd is compiled already. */
 const WARM_UP_STEP_MS = { ours: 4000, other: 4000, apache: 2000, etcd: 1000 };
-const WARM_UP_MS_MAX = 40_000;
+const WARM_UP_MS_MAX = 75_000;
 /** This long after its start, the guard no longer waits for a JVM. A cold one cannot fail it. */
 const GUARD_PATIENCE_MS = 140_000;
 /** A JVM is warm when its compilers take less than this share of its processor time. */
