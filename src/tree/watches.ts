@@ -1,15 +1,15 @@
 /**
  * The watches of clients (ZooKeeper 3.9 `WatchManager`): one-shot watches on a node's data or
  * existence, and on its children; persistent watches on a node, or on a whole subtree. The tables
- * belong to one server and are not replicated. Most paths have one watcher, so a table stores the
- * watcher itself, and a set only if there are more.
+ * belong to one server and are not replicated.
  *
  * A one-shot watch is removed before its event is delivered. A watcher gets one event for a change,
- * even if several of its watches match. Invariant: a watcher is in a table under a path if and only
- * if the table's index has the path under the watcher.
+ * even if several of its watches match.
  */
 import { EventType, parentPath } from "../wire/index.ts";
 import type { Acl } from "../wire/index.ts";
+import { PathWatches, watchOf, watchersOf } from "./path-watches.ts";
+import type { Watches } from "./path-watches.ts";
 
 /** Counts and limits the watches of a watcher. */
 export interface WatchAllowance {
@@ -43,12 +43,20 @@ export const WatcherType = {
 /** Modes of the `addWatch` request. */
 export const WatchMode = { persistent: 0, persistentRecursive: 1 } as const;
 
+/** Returns a copy, which stays as it is while the watchers are told. */
+function distinctWatchers(found: readonly Watches<Watcher>[]): Iterable<Watcher> {
+  if (found.length <= 1) return Array.from(watchersOf(found[0]));
+  const all = new Set<Watcher>();
+  for (const watches of found) for (const watcher of watchersOf(watches)) all.add(watcher);
+  return all;
+}
+
 /** All watches of one server. */
 export class WatchTable {
-  readonly #data = new PathTable();
-  readonly #children = new PathTable();
-  readonly #persistent = new PathTable();
-  readonly #recursive = new PathTable();
+  readonly #data = new PathWatches<Watcher>();
+  readonly #children = new PathWatches<Watcher>();
+  readonly #persistent = new PathWatches<Watcher>();
+  readonly #recursive = new PathWatches<Watcher>();
 
   /** Number of watches. */
   get watchCount(): number {
@@ -79,8 +87,8 @@ export class WatchTable {
    */
   *watchersByPath(): Generator<readonly [path: string, watchers: Iterable<Watcher>]> {
     for (const table of this.#ofNodes()) {
-      for (const [path, watchers] of table.entries()) {
-        yield [path, watchers instanceof Set ? watchers : [watchers]];
+      for (const [path, watches] of table.entries()) {
+        yield [path, watchersOf(watches)];
       }
     }
   }
@@ -119,11 +127,7 @@ export class WatchTable {
    * allowance refuses it. A watch that exists already is never refused.
    */
   request(path: string, type: number, watcher: Watcher): boolean {
-    const table = this.#ofType(type)[0]!;
-    if (table.has(path, watcher)) return true;
-    if (watcher.meter?.grantWatch() === false) return false;
-    table.add(path, watcher);
-    return true;
+    return this.#ofType(type)[0]!.add(path, watcher, watcher.meter);
   }
 
   /** Whether `watcher` has a watch of the type (a `WatcherType`) at `path`. */
@@ -155,36 +159,36 @@ export class WatchTable {
     const isRecursive = isAboutData && this.#recursive.count > 0;
     if (persistent === undefined && !isRecursive) {
       if (data === undefined && children === undefined) return;
-      deliver(data, (watcher) => watcher.process(type, path, zxid, acl));
-      deliver(children, (watcher) => {
-        if (!includes(data, watcher)) watcher.process(type, path, zxid, acl);
-      });
+      for (const watcher of watchersOf(data)) watcher.process(type, path, zxid, acl);
+      for (const watcher of watchersOf(children)) {
+        if (watchOf(data, watcher) === undefined) watcher.process(type, path, zxid, acl);
+      }
       return;
     }
     // A watcher is notified once, even if several of its watches match.
-    const told = new Set<Watcher>();
-    for (const watchers of [data, children, persistent]) deliver(watchers, (one) => told.add(one));
-    if (isRecursive) this.#addRecursiveAt(path, told);
-    for (const watcher of told) watcher.process(type, path, zxid, acl);
+    const matching = [data, children, persistent];
+    if (isRecursive) this.#addRecursiveAt(path, matching);
+    const found = matching.filter((watches) => watches !== undefined);
+    for (const watcher of distinctWatchers(found)) watcher.process(type, path, zxid, acl);
   }
 
-  /** Adds the recursive watchers of `path` and of all nodes above it, up to the root. */
-  #addRecursiveAt(path: string, told: Set<Watcher>): void {
+  /** Adds the recursive watches on `path` and on all nodes above it, up to the root. */
+  #addRecursiveAt(path: string, matching: Watches<Watcher>[]): void {
     for (let at = path; ; at = parentPath(at)) {
-      deliver(this.#recursive.get(at), (watcher) => told.add(watcher));
+      matching.push(this.#recursive.get(at));
       if (at === "/") return;
     }
   }
 
-  #all(): PathTable[] {
+  #all(): PathWatches<Watcher>[] {
     return [this.#data, this.#children, this.#persistent, this.#recursive];
   }
 
-  #ofNodes(): PathTable[] {
+  #ofNodes(): PathWatches<Watcher>[] {
     return [this.#data, this.#persistent, this.#recursive];
   }
 
-  #ofType(type: number): PathTable[] {
+  #ofType(type: number): PathWatches<Watcher>[] {
     switch (type) {
       case WatcherType.children:
         return [this.#children];
@@ -197,105 +201,5 @@ export class WatchTable {
       default:
         return this.#all();
     }
-  }
-}
-
-type Watchers = Watcher | Set<Watcher>;
-
-function includes(watchers: Watchers | undefined, watcher: Watcher): boolean {
-  return watchers instanceof Set ? watchers.has(watcher) : watchers === watcher;
-}
-
-function deliver(watchers: Watchers | undefined, tell: (watcher: Watcher) => void): void {
-  if (watchers === undefined) return;
-  if (watchers instanceof Set) for (const watcher of watchers) tell(watcher);
-  else tell(watchers);
-}
-
-/** Watches of one kind, by path and by watcher. */
-class PathTable {
-  readonly #byPath = new Map<string, Watchers>();
-  readonly #byWatcher = new Map<Watcher, Set<string>>();
-  count = 0;
-
-  get pathCount(): number {
-    return this.#byPath.size;
-  }
-
-  entries(): IterableIterator<[string, Watchers]> {
-    return this.#byPath.entries();
-  }
-
-  watchers(): IterableIterator<Watcher> {
-    return this.#byWatcher.keys();
-  }
-
-  pathsOf(watcher: Watcher): Iterable<string> {
-    return this.#byWatcher.get(watcher) ?? [];
-  }
-
-  add(path: string, watcher: Watcher): void {
-    const paths = this.#byWatcher.get(watcher);
-    if (paths === undefined) this.#byWatcher.set(watcher, new Set([path]));
-    else if (paths.has(path)) return;
-    else paths.add(path);
-    this.count += 1;
-    watcher.meter?.countWatches(1);
-    const present = this.#byPath.get(path);
-    if (present === undefined) this.#byPath.set(path, watcher);
-    else if (present instanceof Set) present.add(watcher);
-    else this.#byPath.set(path, new Set([present, watcher]));
-  }
-
-  has(path: string, watcher: Watcher): boolean {
-    return this.#byWatcher.get(watcher)?.has(path) === true;
-  }
-
-  remove(path: string, watcher: Watcher): boolean {
-    if (!this.has(path, watcher)) return false;
-    this.#forgetPath(path, watcher);
-    this.#dropFromPath(path, watcher);
-    return true;
-  }
-
-  removeWatcher(watcher: Watcher): void {
-    const paths = this.#byWatcher.get(watcher);
-    if (paths === undefined) return;
-    this.#byWatcher.delete(watcher);
-    this.count -= paths.size;
-    watcher.meter?.countWatches(-paths.size);
-    for (const path of paths) this.#dropFromPath(path, watcher);
-  }
-
-  /** Returns all watchers of `path`. */
-  get(path: string): Watchers | undefined {
-    return this.#byPath.get(path);
-  }
-
-  /** Removes and returns all watchers of `path`. */
-  take(path: string): Watchers | undefined {
-    const watchers = this.#byPath.get(path);
-    if (watchers === undefined) return undefined;
-    this.#byPath.delete(path);
-    deliver(watchers, (watcher) => this.#forgetPath(path, watcher));
-    return watchers;
-  }
-
-  #forgetPath(path: string, watcher: Watcher): void {
-    const paths = this.#byWatcher.get(watcher);
-    if (paths === undefined || !paths.delete(path)) return;
-    this.count -= 1;
-    watcher.meter?.countWatches(-1);
-    if (paths.size === 0) this.#byWatcher.delete(watcher);
-  }
-
-  #dropFromPath(path: string, watcher: Watcher): void {
-    const watchers = this.#byPath.get(path);
-    if (!(watchers instanceof Set)) {
-      if (watchers === watcher) this.#byPath.delete(path);
-      return;
-    }
-    watchers.delete(watcher);
-    if (watchers.size === 0) this.#byPath.delete(path);
   }
 }
