@@ -1,6 +1,6 @@
 /**
  * Memory for records of any length, outside the JavaScript heap. Lengths are rounded up to a class,
- * by at most 15 bytes or a sixteenth. Each class has a slab: an array of equal slots, in pages.
+ * by at most 7 bytes or 1/32. Each class has a slab: an array of equal slots, in pages.
  *
  * A slab has no holes: its last record moves into a slot that is given back, and empty pages are
  * freed. So memory follows the records that exist, in whatever order they came and went. A slot
@@ -17,16 +17,16 @@ export interface SlabPage {
   readonly view: DataView;
 }
 
-/** Returns the class of a record's length. Each doubling above 256 bytes has 16 classes. */
+/** Returns the class of a record's length. Each doubling above 256 bytes has 32 classes. */
 export function sizeClassOf(recordBytes: number): number {
   const last = recordBytes + OWNER_BYTES - 1;
-  const stepBits = Math.max(4, 27 - Math.clz32(last));
-  return (stepBits - 4) * 16 + (last >> stepBits);
+  const stepBits = Math.max(3, 26 - Math.clz32(last));
+  return (stepBits - 3) * 32 + (last >> stepBits);
 }
 
 function slotBytesOf(sizeClass: number): number {
-  const doublings = Math.max(0, (sizeClass >> 4) - 1);
-  return (sizeClass - doublings * 16 + 1) * 2 ** (doublings + 4);
+  const doublings = Math.max(0, (sizeClass >> 5) - 1);
+  return (sizeClass - doublings * 32 + 1) * 2 ** (doublings + 3);
 }
 
 /** The records of one class. */

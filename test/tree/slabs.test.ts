@@ -16,7 +16,7 @@ test.each([8, 12, 13, 252, 253, 508, 509, 1050, 70_000, 200_000])(
       slots.delete(owner);
       const moved = slab.giveBack(slot);
       if (moved !== NO_ROW) slots.set(moved, slot);
-      expect(slab.heldBytes).toBeLessThan(slots.size * (length * 1.07 + 20) + 200_000);
+      expect(slab.heldBytes).toBeLessThan(slots.size * (length * 1.032 + 12) + 200_000);
     };
     const owners = length > 10_000 ? 20 : 1000;
     for (let step = 0; step < owners * 2; step++) {
