@@ -8,6 +8,7 @@ export type { TxnResult } from "./data-tree.ts";
 export { isDue, isTtlNode } from "./due-nodes.ts";
 export { DIGEST_VERSION } from "./digest.ts";
 export type { QuotaExcess } from "./limits.ts";
+export type { ReplyRest } from "./listings.ts";
 export { NodeKind, ttlOf } from "./node-kind.ts";
 export type { TreeListener } from "./node-store.ts";
 export type { OpenNodes } from "./open-nodes.ts";

@@ -7,17 +7,19 @@
 import {
   ErrorCode,
   EventType,
+  JuteWriter,
   OpCode,
   Perms,
   WireError,
   isKeeperRead,
   isKeeperWrite,
 } from "../wire/index.ts";
-import type { Acl, Id, JuteReader, JuteWriter, SetWatches } from "../wire/index.ts";
+import type { Acl, Id, JuteReader, SetWatches } from "../wire/index.ts";
 import { OPEN_ACL_INDEX } from "./acl-table.ts";
 import { isAllowed } from "./acl.ts";
 import type { DataTree } from "./data-tree.ts";
 import { keeperNodes, serveKeeperRead } from "./keeper-reads.ts";
+import type { ReplyRest } from "./listings.ts";
 import type { NodeTable } from "./node-table.ts";
 import { PathKey } from "./path-key.ts";
 import { WatchMode, WatcherType } from "./watches.ts";
@@ -31,6 +33,11 @@ export interface ReadContext {
   readonly authInfo: readonly Id[];
   /** Receives the events of the watches that the request sets. */
   readonly watcher: Watcher;
+  /**
+   * Null if the caller can send a reply in pieces. `serve` then leaves the rest of a long listing
+   * here, and the caller must take it.
+   */
+  replyRest?: ReplyRest | null;
 }
 
 /** Settings of a `ReadService`. */
@@ -42,7 +49,7 @@ export interface ReadOptions {
 }
 
 /** The client's identities, and its watcher; null if the read must not set watches. */
-type Reading = Pick<ReadContext, "authInfo"> & { readonly watcher: Watcher | null };
+type Reading = Pick<ReadContext, "authInfo" | "replyRest"> & { readonly watcher: Watcher | null };
 
 /** Zxid of events that replace those that a client missed. */
 const MISSED_ZXID = -1n;
@@ -232,8 +239,15 @@ export class ReadService {
     if (watch && !this.#watch(path.text, WatcherType.children, context))
       return ErrorCode.quotaExceeded;
     writer.writeInt(node.childCount);
-    node.table.listings.write(node.row, writer);
-    if (withStat) writeNodeStat(writer, node);
+    const { listings } = node.table;
+    if (context.replyRest === null && listings.isLong(node.row)) {
+      const ending = new JuteWriter();
+      if (withStat) writeNodeStat(ending, node);
+      context.replyRest = listings.open(node.row, ending.takeCopy());
+    } else {
+      listings.write(node.row, writer);
+      if (withStat) writeNodeStat(writer, node);
+    }
     return ErrorCode.ok;
   }
 

@@ -10,7 +10,7 @@
 import type { Socket } from "node:net";
 import { SampledTimer } from "../../observe/index.ts";
 import { isReadOp, isWriteOp } from "../../tree/index.ts";
-import type { ReadContext, TxnResult, Watcher } from "../../tree/index.ts";
+import type { ReadContext, ReplyRest, TxnResult, Watcher } from "../../tree/index.ts";
 import {
   ErrorCode,
   JuteReader,
@@ -73,6 +73,7 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
   readonly identity: Identity;
   /** Part of `ReadContext`: watch events go to this connection. */
   readonly watcher: Watcher = this;
+  replyRest: ReplyRest | null = null;
   /** Whether it is in the list of sessions to keep alive. */
   isTouched = false;
   /** Whether it is in the list of connections with output. */
@@ -396,7 +397,9 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
    */
   #endReply(frame: number): number {
     this.#markDirty();
-    const bytes = this.#replies.end(frame);
+    const bytes = this.#replies.end(frame, this.replyRest?.bytes);
+    if (this.replyRest !== null) this.frames.sendRest(this.replyRest);
+    this.replyRest = null;
     this.#gate.metrics.responseBytes += bytes;
     return bytes;
   }

@@ -7,7 +7,9 @@
  */
 import type { Socket } from "node:net";
 import { Fifo } from "../../base/index.ts";
+import type { ReplyRest } from "../../tree/index.ts";
 import { FrameDecoder, JuteWriter, WireError } from "../../wire/index.ts";
+import { LongReplies } from "./long-replies.ts";
 
 /** Reasons to hold frames back; they flow when no reason is left. */
 export const HoldReason = {
@@ -74,6 +76,7 @@ export class FramedSocket {
   #isDelivering = false;
   #isPaused = false;
   #isEnded = false;
+  #long: LongReplies | undefined;
 
   constructor(socket: Socket, receiver: FrameReceiver, frameBytesMax: number) {
     this.socket = socket;
@@ -129,8 +132,19 @@ export class FramedSocket {
     return (this.#holds & reason) !== 0;
   }
 
+  /** Completes the last frame in `out` over several turns. Later output waits behind it. */
+  sendRest(rest: ReplyRest): void {
+    this.#long ??= new LongReplies(this.socket, () => {
+      if (this.#isEnded) this.end();
+      else this.flush();
+      this.#deliverHeld();
+    });
+    this.#long.add(this.out.takeCopy(), rest);
+  }
+
   /** Sends what is in `out`. */
   flush(): void {
+    if (this.#long?.isSending === true) return;
     if (this.out.length === 0 || this.socket.destroyed) return;
     const isTaken = this.out.sendTo(this.socket);
     // No "drain" follows when the system takes the bytes at once.
@@ -141,7 +155,7 @@ export class FramedSocket {
   end(): void {
     this.flush();
     this.#isEnded = true;
-    this.socket.end();
+    if (this.#long?.isSending !== true) this.socket.end();
   }
 
   destroy(): void {
@@ -205,7 +219,8 @@ export class FramedSocket {
   }
 
   #isBlocked(): boolean {
-    return this.#holds !== 0 || this.out.length + this.socket.writableLength > OUTPUT_BYTES_MAX;
+    const unsent = this.out.length + this.socket.writableLength + (this.#long?.bytesLeft ?? 0);
+    return this.#holds !== 0 || unsent > OUTPUT_BYTES_MAX;
   }
 
   #pauseOrResume(): void {

@@ -50,11 +50,11 @@ export class ReplyWriter {
     this.#counters.metrics.noteError(err);
   }
 
-  /** Ends a reply or an event; returns the length of its frame. */
-  end(frame: number): number {
-    this.out.patchLength(frame);
+  /** Ends a reply or an event; returns the length of its frame. `restBytes` are sent later. */
+  end(frame: number, restBytes = 0): number {
     this.countSent();
-    const bytes = this.out.length - frame - 4;
+    const bytes = this.out.length - frame - 4 + restBytes;
+    this.out.patchInt(frame, bytes);
     this.#counters.metrics.responseSizes.note(bytes);
     this.#meter.sent(bytes);
     return bytes;

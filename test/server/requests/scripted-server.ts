@@ -171,6 +171,7 @@ export class ScriptedClient {
   readonly #socket = new EventEmitter();
   readonly #connection: ClientConnection;
   #isGreeted = false;
+  #unread: Buffer = Buffer.alloc(0);
 
   constructor(server: ScriptedServer) {
     this.#server = server;
@@ -256,12 +257,14 @@ export class ScriptedClient {
     this.#server.processor.flush();
   }
 
-  #read(bytes: Buffer): void {
-    for (let at = 0; at < bytes.length;) {
-      const end = at + 4 + bytes.readInt32BE(at);
-      this.received.push(this.#describe(new JuteReader(bytes.subarray(at + 4, end))));
-      at = end;
+  #read(chunk: Buffer): void {
+    let bytes = Buffer.concat([this.#unread, chunk]);
+    while (bytes.length >= 4 && bytes.length >= 4 + bytes.readInt32BE(0)) {
+      const end = 4 + bytes.readInt32BE(0);
+      this.received.push(this.#describe(new JuteReader(bytes.subarray(4, end))));
+      bytes = bytes.subarray(end);
     }
+    this.#unread = bytes;
   }
 
   #describe(reader: JuteReader): string {

@@ -1,0 +1,64 @@
+/**
+ * Sends replies that are too long for one turn: a piece in each turn, as fast as the client reads.
+ * While it has bytes left, nothing else may be written to the socket. Later replies and watch
+ * events therefore keep their order.
+ */
+import type { Writable } from "node:stream";
+import { Fifo } from "../../base/index.ts";
+import type { ReplyRest } from "../../tree/index.ts";
+
+export class LongReplies {
+  readonly #socket: Writable;
+  readonly #done: () => void;
+  readonly #parts = new Fifo<Buffer | ReplyRest>();
+  #bytesLeft = 0;
+
+  /** @param done called whenever the socket has got the last byte. */
+  constructor(socket: Writable, done: () => void) {
+    this.#socket = socket;
+    this.#done = done;
+    socket.once("close", () => this.#cancel());
+  }
+
+  get isSending(): boolean {
+    return this.#parts.length > 0;
+  }
+
+  get bytesLeft(): number {
+    return this.#bytesLeft;
+  }
+
+  /** Queues the output so far, which ends with the beginning of a reply, and the reply's rest. */
+  add(before: Buffer, rest: ReplyRest): void {
+    if (!this.isSending) this.#schedule();
+    this.#parts.push(before);
+    this.#parts.push(rest);
+    this.#bytesLeft += before.length + rest.bytes;
+  }
+
+  #schedule(): void {
+    setImmediate(() => {
+      if (this.#socket.destroyed) this.#cancel();
+      else this.#sendPiece();
+    });
+  }
+
+  #sendPiece(): void {
+    for (let part = this.#parts.peek(); part !== undefined; part = this.#parts.peek()) {
+      const piece = Buffer.isBuffer(part) ? part : part.next();
+      if (piece === null || piece === part) this.#parts.shift();
+      if (piece === null) continue;
+      this.#bytesLeft -= piece.length;
+      if (this.#socket.write(piece)) this.#schedule();
+      else this.#socket.once("drain", () => this.#schedule());
+      return;
+    }
+    this.#done();
+  }
+
+  #cancel(): void {
+    for (let part = this.#parts.shift(); part !== undefined; part = this.#parts.shift()) {
+      if (!Buffer.isBuffer(part)) part.cancel();
+    }
+  }
+}
