@@ -355,6 +355,7 @@ export class DataTree implements SnapshotSource {
       node: (node) => {
         nodes.restore(node);
       },
+      takeEncoded: (node) => nodes.restoreEncoded(node),
     };
     const finish = (lastProcessedZxid: bigint): DataTree => {
       if (store.nodes.size === 0) {

@@ -54,7 +54,7 @@ export class NodeMemory implements KeyedRows<PathKey> {
   }
 
   /** Returns the row of a new node, whose stat and links are all 0. Copies path and data. */
-  allocate(path: PathKey, data: Buffer | null): number {
+  allocate(path: PathKey, data: Uint8Array | null): number {
     const row = this.rows.take();
     const view = this.rows.pageOf(row);
     const at = this.rows.offsetOf(row);
@@ -115,7 +115,7 @@ export class NodeMemory implements KeyedRows<PathKey> {
   }
 
   /** Copies `data` into the record. Returns by how many bytes the data has grown. */
-  setData(row: number, data: Buffer | null): number {
+  setData(row: number, data: Uint8Array | null): number {
     const page = this.#locate(row);
     const at = this.#at;
     const pathBytes = page.view.getInt32(at);
@@ -191,7 +191,7 @@ export class NodeMemory implements KeyedRows<PathKey> {
   }
 }
 
-function classOf(pathBytes: number, data: Buffer | null): number {
+function classOf(pathBytes: number, data: Uint8Array | null): number {
   return sizeClassOf(8 + pathBytes + (data?.length ?? 0));
 }
 
@@ -200,7 +200,7 @@ function fieldEnd(view: DataView, at: number): number {
   return at + 4 + Math.max(0, view.getInt32(at));
 }
 
-function putData({ bytes, view }: SlabPage, at: number, data: Buffer | null): void {
+function putData({ bytes, view }: SlabPage, at: number, data: Uint8Array | null): void {
   view.setInt32(at, data === null ? -1 : data.length);
   if (data !== null) bytes.set(data, at + 4);
 }

@@ -9,11 +9,12 @@
  * counts as many uses of an index as there are nodes with it.
  */
 import { ErrorCode, EventType, parentPath } from "../wire/index.ts";
-import type { Acl, SnapshotNode } from "../wire/index.ts";
+import type { Acl, EncodedNode, SnapshotNode } from "../wire/index.ts";
 import { AclTable } from "./acl-table.ts";
 import { TreeDigest, UNCOUNTED, isSystemPath } from "./digest.ts";
 import { EphemeralIndex } from "./ephemeral-index.ts";
 import { NodeTable } from "./node-table.ts";
+import type { PathKey } from "./path-key.ts";
 import { Quotas } from "./quotas.ts";
 import type { ChangeStamp } from "./stat-row.ts";
 import type { ZNode } from "./znode.ts";
@@ -163,6 +164,19 @@ export class NodeStore {
     node.aclIndex = this.acls.reuse(aclIndex);
     this.#countIn(parent === null ? "/" : path, node, data);
     return node;
+  }
+
+  /** Like `insert`, for a path in ASCII outside `/zookeeper/`. Returns false if it is taken. */
+  insertEncoded(parent: ZNode, path: PathKey, encoded: EncodedNode): boolean {
+    const node = this.nodes.addIfFree(path, parent, encoded.data);
+    if (node === undefined) return false;
+    node.readPersisted(encoded.view, encoded.statAt);
+    node.aclIndex = this.acls.reuse(encoded.aclIndex);
+    if (node.hasOwner) this.ephemerals.add(path.text, node.ephemeralOwner);
+    this.#bytes += path.length + (encoded.data?.length ?? 0);
+    node.contentCrc = this.nodes.memory.checksumOf(node.row);
+    this.#refreshDigest(node);
+    return true;
   }
 
   /**

@@ -67,14 +67,24 @@ export class NodeTable {
   /** Adds a node at a free path; the root has no parent. Its stat and ACL index are 0. */
   add(path: string, parent: ZNode | null, data: Buffer | null): ZNode {
     const hash = this.hashOf(parent === null ? "" : path);
-    const node = new ZNode(this, this.memory.allocate(this.#key, data));
+    return this.#add(hash, this.#key, parent, data);
+  }
+
+  /** Like `add`, but returns undefined if the path is taken. */
+  addIfFree(path: PathKey, parent: ZNode, data: Uint8Array | null): ZNode | undefined {
+    const hash = path.hash(this.#secret);
+    return this.#find(hash, path) === undefined ? this.#add(hash, path, parent, data) : undefined;
+  }
+
+  #add(hash: number, path: PathKey, parent: ZNode | null, data: Uint8Array | null): ZNode {
+    const node = new ZNode(this, this.memory.allocate(path, data));
     this.memory.set(node.row, Field.pathHash, hash);
     this.#size += 1;
     if (parent === null) return (this.#root = node);
     this.#index.add(hash, node.row);
     this.listings.adding(parent.row);
     this.#link(parent.row, node.row);
-    this.#countChild(parent.row, this.#key.length, 1);
+    this.#countChild(parent.row, path.length, 1);
     return node;
   }
 

@@ -55,6 +55,17 @@ export class StatRow implements StatPersisted {
     view.setBigInt64(at + 52, stat.ephemeralOwner);
   }
 
+  /** Copies the stat from the 60 bytes that `writePersisted` writes. */
+  readPersisted(source: DataView, from: number): void {
+    const { view, at } = this;
+    view.setBigInt64(at, source.getBigInt64(from));
+    view.setBigInt64(at + 8, source.getBigInt64(from + 8));
+    view.setBigInt64(at + 16, source.getBigInt64(from + 52));
+    for (let done = 0; done < 36; done += 4) {
+      view.setInt32(at + 24 + done, source.getInt32(from + 16 + done));
+    }
+  }
+
   /** Copies all numbers of another row. */
   copyFrom({ view: source, at: from }: StatRow): void {
     const { view, at } = this;

@@ -119,8 +119,8 @@ export {
   writeSetWatches,
 } from "./session-records.ts";
 export type { AuthPacket, ConnectRequest, ConnectResponse, SetWatches } from "./session-records.ts";
-export { SnapshotBodyDecoder, encodeSnapshotBody } from "./snapshot-body.ts";
-export type { SnapshotNode, SnapshotSink, SnapshotSource } from "./snapshot-body.ts";
+export { SnapshotBodyDecoder, encodeSnapshotBody, lendSnapshotBody } from "./snapshot-body.ts";
+export type { EncodedNode, SnapshotNode, SnapshotSink, SnapshotSource } from "./snapshot-body.ts";
 export {
   decodeTxn,
   effectiveParts,

@@ -42,14 +42,44 @@ export interface SnapshotSink {
   acl(index: number, acl: readonly Acl[]): void;
   /** The node's data is valid during the call only. */
   node(node: SnapshotNode): void;
+  /** Gets each node first, which saves decoding it. After false, `node` gets it. */
+  takeEncoded?(node: EncodedNode): boolean;
 }
+
+/** A whole node in the bytes of a snapshot; valid during the call only. */
+export interface EncodedNode {
+  readonly bytes: Buffer;
+  readonly view: DataView;
+  readonly pathFrom: number;
+  readonly pathTo: number;
+  readonly data: Uint8Array | null;
+  readonly aclIndex: number;
+  /** Offset of the persisted stat. */
+  readonly statAt: number;
+}
+
+/** Bytes of a node after its data: the ACL's index and the stat. */
+const NODE_END_BYTES = 68;
 
 /** Encodes a snapshot body; yields a chunk whenever it has about `chunkBytes`. */
 export function* encodeSnapshotBody(
   source: SnapshotSource,
   chunkBytes: number = 16 * 1024,
 ): Generator<Buffer, void, undefined> {
-  const writer = new JuteWriter(chunkBytes + 4096);
+  for (const chunk of lendSnapshotBody(source, () => chunkBytes)) yield Buffer.from(chunk);
+}
+
+/** Like `encodeSnapshotBody`, without garbage: each chunk is overwritten by the next one. */
+export function* lendSnapshotBody(
+  source: SnapshotSource,
+  chunkBytes: () => number,
+): Generator<Buffer, void, undefined> {
+  const writer = new JuteWriter();
+  const lend = (): Buffer => {
+    const chunk = writer.peek();
+    writer.rewind(0);
+    return chunk;
+  };
   const sessions = source.sessions();
   writer.writeInt(sessions.length);
   for (const [sessionId, timeoutMs] of sessions) {
@@ -61,15 +91,15 @@ export function* encodeSnapshotBody(
   for (const [index, acl] of acls) {
     writer.writeLongNumber(index);
     writeAcl(writer, acl);
-    if (writer.length >= chunkBytes) yield writer.takeCopy();
+    if (writer.length >= chunkBytes()) yield lend();
   }
   for (const node of source.encodableNodes?.() ?? source.nodes()) {
     if ("writeTo" in node) node.writeTo(writer);
     else writeNode(writer, node);
-    if (writer.length >= chunkBytes) yield writer.takeCopy();
+    if (writer.length >= chunkBytes()) yield lend();
   }
   writer.writeString("/");
-  yield writer.takeCopy();
+  yield lend();
 }
 
 function writeNode(writer: JuteWriter, node: SnapshotNode): void {
@@ -89,7 +119,9 @@ export class SnapshotBodyDecoder {
   readonly #sink: SnapshotSink;
   #stage: Stage = "session-count";
   #left = 0;
-  #rest: Buffer = Buffer.alloc(0);
+  /** Begins with the bytes of an incomplete item. */
+  #kept: Buffer = Buffer.alloc(0);
+  #keptBytes = 0;
 
   constructor(sink: SnapshotSink) {
     this.#sink = sink;
@@ -102,18 +134,55 @@ export class SnapshotBodyDecoder {
    * @throws WireError if the bytes cannot be a snapshot.
    */
   push(chunk: Buffer): Buffer | null {
-    const bytes = this.#rest.length === 0 ? chunk : Buffer.concat([this.#rest, chunk]);
+    const bytes = this.#keptBytes === 0 ? chunk : this.#keep(chunk);
+    const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
     const reader = new JuteReader(bytes);
     let consumed = 0;
     while (this.#stage !== "done") {
-      if (!this.#tryItem(reader)) break;
+      if (this.#stage === "node") consumed = this.#passEncoded(bytes, view, consumed);
+      if (!this.#tryItem(reader.reset(bytes, consumed, bytes.length))) break;
       consumed = reader.offset;
     }
-    const rest = bytes.subarray(consumed);
-    if (this.#stage === "done") return rest;
-    // The caller may reuse its chunk.
-    this.#rest = Buffer.from(rest);
+    this.#keptBytes = 0;
+    if (this.#stage === "done") return chunk.subarray(chunk.length - (bytes.length - consumed));
+    this.#keep(bytes.subarray(consumed));
     return null;
+  }
+
+  /** Appends to the kept bytes, and returns all of them. */
+  #keep(bytes: Buffer): Buffer {
+    const length = this.#keptBytes + bytes.length;
+    if (length > this.#kept.length) {
+      this.#kept = Buffer.concat([this.#kept.subarray(0, this.#keptBytes)], length * 2);
+    }
+    bytes.copy(this.#kept, this.#keptBytes);
+    this.#keptBytes = length;
+    return this.#kept.subarray(0, length);
+  }
+
+  /** Passes nodes to `takeEncoded`. Returns the offset of the first item that it did not take. */
+  #passEncoded(bytes: Buffer, view: DataView, from: number): number {
+    const sink = this.#sink;
+    if (sink.takeEncoded === undefined) return from;
+    const { buffer, byteOffset, length } = bytes;
+    let at = from;
+    while (at + 4 <= length) {
+      const pathFrom = at + 4;
+      const pathTo = pathFrom + view.getInt32(at);
+      // The root and the end mark have shorter paths.
+      if (pathTo < pathFrom + 2 || pathTo + 4 > length) break;
+      const dataBytes = view.getInt32(pathTo);
+      const aclAt = pathTo + 4 + Math.max(0, dataBytes);
+      if (dataBytes < -1 || aclAt + NODE_END_BYTES > length) break;
+      const data =
+        dataBytes < 0 ? null : new Uint8Array(buffer, byteOffset + pathTo + 4, dataBytes);
+      const aclIndex = view.getInt32(aclAt + 4);
+      if (view.getInt32(aclAt) !== aclIndex >> 31) break;
+      if (!sink.takeEncoded({ bytes, view, pathFrom, pathTo, data, aclIndex, statAt: aclAt + 8 }))
+        break;
+      at = aclAt + NODE_END_BYTES;
+    }
+    return at;
   }
 
   /** Reads one item; returns false if the item is incomplete. */
