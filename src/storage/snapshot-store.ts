@@ -36,6 +36,7 @@ import { SnapshotFileEncoder, snapshotEnding, SNAPSHOT_HEADER_BYTES } from "./sn
 import type { SnapshotDigest, SnapshotTrailer } from "./snapshot-format.ts";
 import { hasEnding, readSnapshotFile } from "./snapshot-reader.ts";
 import { StorageError } from "./storage-error.ts";
+import { SyncSteps } from "./sync-steps.ts";
 
 /** A snapshot about to be written. */
 export interface SnapshotInfo {
@@ -49,6 +50,8 @@ export interface SnapshotInfo {
    * function is missing or returns null, the snapshot records that there is no digest yet.
    */
   digest?(): SnapshotDigest | null;
+  /** True if clients wait for the log meanwhile: see `SyncSteps`. @default false */
+  readonly isBesideLog?: boolean;
 }
 
 /** Counters since the start, for metrics. */
@@ -60,9 +63,6 @@ export interface SnapshotStats {
   /** Durations of all snapshots written, in ms. */
   readonly snapshotMs: Summary;
 }
-
-/** Bytes written between two syncs of an unfinished snapshot. */
-const SYNC_STEP_BYTES = 32 * 1024 * 1024;
 
 const noDigest: SnapshotDigest = { zxid: 0n, version: 2, digest: 0n };
 
@@ -145,7 +145,8 @@ export class SnapshotStore {
 
   /**
    * Writes a snapshot under a temporary name and syncs it; `publish` gives it its final name.
-   * `chunks` are its body. Throws `cancelled` as soon as `isCancelled` returns true.
+   * `chunks` are its body; each may be overwritten by the next one.
+   * Throws `cancelled` as soon as `isCancelled` returns true.
    */
   async writeAside(
     chunks: Iterable<Buffer> | AsyncIterable<Buffer>,
@@ -160,8 +161,10 @@ export class SnapshotStore {
       await useFile(files, how, async (opened) => {
         const bytes = encodeAll(chunks, info, isCancelled);
         const written = { file, bytes: 0 };
-        const write = writeTo(opened, written, keys.writing);
-        await pipeline(bytes, compressor(this.#compression), write);
+        const key = keys.writing;
+        const write = writeTo(opened, written, key, new SyncSteps(info.isBesideLog ?? false));
+        if (this.#compression === null && key === null) await write(bytes);
+        else await pipeline(copies(bytes), compressor(this.#compression), write);
         this.stats.lastSnapshotBytes = written.bytes;
         await syncFile(opened, file);
       });
@@ -266,6 +269,11 @@ async function* encodeAll(
   yield encoder.trailer(info.digest?.() ?? noDigest, info.lastProcessedZxid);
 }
 
+/** Compression and encryption hold a chunk beyond the next one. */
+async function* copies(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+  for await (const chunk of chunks) yield Buffer.from(chunk);
+}
+
 /**
  * Returns a pipeline's last stage, which writes to a file, syncs it as it grows, and counts bytes.
  * With a key, it encrypts the file.
@@ -274,15 +282,15 @@ function writeTo(
   opened: OpenedFile,
   written: { readonly file: string; bytes: number },
   key: DiskKey | null,
+  steps: SyncSteps,
 ) {
   return async (chunks: AsyncIterable<Buffer>): Promise<void> => {
-    let unsynced = 0;
     for await (const chunk of key === null ? chunks : encryptSnapshot(chunks, key)) {
       written.bytes = await writeFully(opened, chunk, written.bytes);
-      unsynced += chunk.length;
-      if (unsynced < SYNC_STEP_BYTES) continue;
+      const nowMs = performance.now();
+      if (!steps.wrote(chunk.length, nowMs)) continue;
       await syncFile(opened, written.file);
-      unsynced = 0;
+      steps.synced(nowMs, performance.now());
     }
   };
 }

@@ -9,7 +9,7 @@ import { StorageError, isOutOfSpace } from "../../storage/index.ts";
 import type { SnapshotDigest, Storage } from "../../storage/index.ts";
 import { DIGEST_VERSION } from "../../tree/index.ts";
 import type { DataTree } from "../../tree/index.ts";
-import { encodeSnapshotBody, formatHex } from "../../wire/index.ts";
+import { formatHex, lendSnapshotBody } from "../../wire/index.ts";
 import type { SnapshotReceipt } from "./snapshot-receipt.ts";
 
 /** The most log between two snapshots. */
@@ -41,10 +41,20 @@ export interface SnapshotWriterOptions {
  */
 const RETRY_SHARE = 0.1;
 
+/**
+ * Under load, turns are long and few. 16 KiB in each would leave a log of many times the tree's
+ * size for the next start. So a snapshot writes this many bytes for each byte of the log.
+ */
+const BYTES_PER_LOG_BYTE = 2;
+const TURN_BYTES_MIN = 16 * 1024;
+const TURN_BYTES_MAX = 512 * 1024;
+
 export class SnapshotWriter {
   readonly #options: SnapshotWriterOptions;
   #transactionsLeft = 0;
   #bytesLeft = 0;
+  /** Bytes by which the snapshot in progress has fallen behind the log. */
+  #owedBytes = 0;
   #running: Promise<void> | undefined;
   /** The run that must be given up. */
   #cancelled: Promise<void> | undefined;
@@ -58,6 +68,7 @@ export class SnapshotWriter {
   applied(tree: DataTree, payloadBytes: number): void {
     this.#transactionsLeft -= 1;
     this.#bytesLeft -= payloadBytes;
+    this.#owedBytes += payloadBytes * BYTES_PER_LOG_BYTE;
     if (this.#transactionsLeft > 0 && this.#bytesLeft > 0) return;
     if (this.#running !== undefined) return;
     this.#beginInterval();
@@ -139,10 +150,15 @@ export class SnapshotWriter {
   async #writeDown(tree: DataTree): Promise<void> {
     const { storage, rollLog } = this.#options;
     rollLog();
+    this.#owedBytes = 0;
+    const chunks = lendSnapshotBody(tree, () =>
+      Math.max(TURN_BYTES_MIN, Math.min(this.#owedBytes, TURN_BYTES_MAX)),
+    );
     try {
-      await storage.writeSnapshot(this.#untilCancelled(encodeSnapshotBody(tree)), {
+      await storage.writeSnapshot(this.#untilCancelled(chunks), {
         lastProcessedZxid: tree.lastProcessedZxid,
         digest: () => treeDigestRecord(tree),
+        isBesideLog: true,
       });
       if (this.#options.purges) await storage.purge();
     } catch (error) {
@@ -158,6 +174,7 @@ export class SnapshotWriter {
       if (this.#cancelled !== undefined && this.#cancelled === this.#running) {
         throw new StorageError("cancelled", "Snapshot given up: the leadership has ended");
       }
+      this.#owedBytes -= chunk.length;
       yield chunk;
     }
   }

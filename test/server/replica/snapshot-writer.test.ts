@@ -4,10 +4,11 @@
  */
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import { SnapshotWriter } from "../../../src/server/replica/snapshot-writer.ts";
 import type { SnapshotInterval } from "../../../src/server/replica/snapshot-writer.ts";
 import { DataTree } from "../../../src/tree/index.ts";
+import { OpCode, encodeSnapshotBody } from "../../../src/wire/index.ts";
 import { openStorage } from "../../storage/support/storage-world.ts";
 import { nullLogger } from "../../../src/observe/index.ts";
 import { temporaryFolder } from "../../support/temporary-folder.ts";
@@ -15,8 +16,9 @@ import { temporaryFolder } from "../../support/temporary-folder.ts";
 async function startWriter(interval: SnapshotInterval) {
   const folder = temporaryFolder();
   const rolls: number[] = [];
+  const storage = await openStorage(folder);
   const writer = new SnapshotWriter({
-    storage: await openStorage(folder),
+    storage,
     logger: nullLogger,
     every: () => interval,
     rollLog: () => rolls.push(1),
@@ -25,10 +27,27 @@ async function startWriter(interval: SnapshotInterval) {
     diskFailed: () => undefined,
   });
   const snapshots = (): string[] => readdirSync(join(folder, "version-2"));
-  return { writer, rolls, snapshots, tree: new DataTree() };
+  return { writer, storage, rolls, snapshots, tree: new DataTree() };
 }
 
 describe("SnapshotWriter", () => {
+  test("writes more in a turn while the log grows faster than the snapshot", async () => {
+    const { writer, storage, tree } = await startWriter({ transactions: 1000, bytes: Infinity });
+    const header = { clientId: 1n, cxid: 1, zxid: 1n, timeMs: 1, type: OpCode.create };
+    const node = { data: Buffer.alloc(100_000), acl: null, ephemeral: false, parentCVersion: -1 };
+    for (let at = 0; at < 14; at++)
+      tree.apply(header, { type: OpCode.create, path: `/${at}`, ...node });
+    const written: Buffer[] = [];
+    vi.spyOn(storage, "writeSnapshot").mockImplementation(async (chunks) => {
+      await Promise.resolve();
+      for (const chunk of chunks)
+        if (written.push(Buffer.from(chunk)) % 4 === 1) writer.applied(tree, 500_000);
+    });
+    await writer.take(tree);
+    expect(written.map(({ length }) => Math.round(length / 100_000))).toEqual([1, 6, 3, 1, 1, 2]);
+    expect(Buffer.concat(written).equals(Buffer.concat([...encodeSnapshotBody(tree)]))).toBe(true);
+  });
+
   test("takes a snapshot after the number of transactions", async () => {
     const { writer, rolls, snapshots, tree } = await startWriter({ transactions: 3, bytes: 1000 });
     for (const bytes of [1, 1]) writer.applied(tree, bytes);
