@@ -1,15 +1,30 @@
 /**
- * Measures how much memory one server takes for many nodes, watches and idle sessions, and how long
- * it takes to serve again after a restart. Prints a table. The nodes are spread over
- * `--directories` parent nodes. With a single parent, the listing of its children is timed as well.
+ * Measures the RSS of one server with many nodes, watches and idle sessions, and how long a listing
+ * of all nodes holds up another client. By default it runs three servers in turn: with values of
+ * 100 bytes, with values of 1 KiB, and with a single directory. `--value-bytes` or `--directories`
+ * chooses one tree instead.
  */
+import { once } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
+import { Worker } from "node:worker_threads";
+import { buildPackage } from "./built-package.ts";
+import {
+  connectTo,
+  createNodes,
+  latenciesDuring,
+  pathOf,
+  portOf,
+  printFigure,
+  quantile,
+  secondsOf,
+  withServer,
+} from "./large-tree.ts";
+import type { TreeShape } from "./large-tree.ts";
 import { parseNumber } from "./numbers.ts";
 import { readProcessUsage } from "./process-usage.ts";
-import { RawConnection } from "./raw-connection.ts";
-import { encodeCreate, encodeGetChildren, encodeGetData } from "./raw-frames.ts";
-import { SideName, startSide } from "./side.ts";
+import type { RawConnection } from "./raw-connection.ts";
+import { encodeGetData, encodeSetData } from "./raw-frames.ts";
 import type { Side } from "./side.ts";
 import { openWorkspace } from "./workspace.ts";
 
@@ -17,131 +32,121 @@ import { openWorkspace } from "./workspace.ts";
 const WATCHERS = 10;
 /** The number of connections that are opened at the same time. */
 const OPENING = 100;
-/** Milliseconds before memory is read, for the server to collect garbage and give back pages. */
-const SETTLE_MS = 10_000;
+/** Milliseconds between the work and the reading of the memory. */
+const SETTLE_MS = 2000;
+const LISTINGS = 5;
+const WAIT_TARGET_MS = 20;
 
-interface SizeOptions {
-  readonly nodes: number;
-  readonly valueBytes: number;
-  readonly directories: number;
-  readonly sessions: number;
-}
+/** For a million nodes, by the bytes of a value. */
+const targetsMb = new Map([
+  [100, 400],
+  [1024, 1400],
+]);
 
-function parseOptions(): SizeOptions {
-  const { values } = parseArgs({
-    options: {
-      nodes: { type: "string", default: "1e6" },
-      "value-bytes": { type: "string", default: "100" },
-      directories: { type: "string", default: "1000" },
-      sessions: { type: "string", default: "10000" },
-    },
-  });
-  return {
-    nodes: parseNumber("--nodes", values.nodes, 1, 1e8),
-    valueBytes: parseNumber("--value-bytes", values["value-bytes"], 0, 1e6),
-    directories: parseNumber("--directories", values.directories, 1, 1e5),
-    sessions: parseNumber("--sessions", values.sessions, 0, 50_000),
-  };
-}
+type Step = (side: Side, shape: TreeShape) => Promise<void>;
 
-function pathOf(index: number, { directories }: SizeOptions): string {
-  return `/d${index % directories}/n${String(index).padStart(7, "0")}`;
-}
-
-class SizesRun {
-  readonly #side: Side;
-  readonly #options: SizeOptions;
-  readonly #connections: RawConnection[] = [];
-
-  constructor(side: Side, options: SizeOptions) {
-    this.#side = side;
-    this.#options = options;
-  }
-
-  async run(): Promise<void> {
-    const { nodes, sessions, directories } = this.#options;
-    await this.#report("idle");
-    await this.#seconds(`${nodes} nodes created`, () => this.#createNodes());
-    await this.#report(`${nodes} nodes`);
-    if (directories === 1) await this.#seconds("listing of all nodes", () => this.#list());
-    await this.#side.servers[0]?.stop();
-    await this.#seconds("restart until serving", () => this.#side.restart(0));
-    await this.#report("after the restart");
-    await this.#seconds(`${nodes} watches set`, () => this.#watch());
-    await this.#report(`${nodes} watches more`);
-    await this.#seconds(`${sessions} sessions opened`, () => this.#openSessions());
-    await this.#report(`${sessions} idle sessions more`);
-    for (const connection of this.#connections) connection.destroy();
-  }
-
-  async #createNodes(): Promise<void> {
-    const connection = await this.#open();
-    const value = Buffer.alloc(this.#options.valueBytes, "x");
-    const { nodes, directories } = this.#options;
-    const nothing = Buffer.alloc(0);
-    await connection.succeedAll(directories, (at) => encodeCreate(1, `/d${at}`, nothing));
-    await connection.succeedAll(nodes, (at) => encodeCreate(1, pathOf(at, this.#options), value));
-    await connection.close();
-  }
-
-  async #list(): Promise<void> {
-    const connection = await this.#open();
-    const { body } = await connection.request(encodeGetChildren(1, "/d0"));
-    if (body.readInt32BE(0) !== this.#options.nodes) throw new Error("The listing is incomplete");
-    await connection.close();
-  }
-
-  async #watch(): Promise<void> {
-    const share = Math.floor(this.#options.nodes / WATCHERS);
-    for (let watcher = 0; watcher < WATCHERS; watcher++) {
-      const connection = await this.#open();
-      this.#connections.push(connection);
-      await connection.succeedAll(share, (at) => {
-        return encodeGetData(1, pathOf(watcher * share + at, this.#options), true);
-      });
-    }
-  }
-
-  async #openSessions(): Promise<void> {
-    for (let count = 0; count < this.#options.sessions; count += OPENING) {
-      const opening = Array.from({ length: OPENING }, () => this.#open());
-      this.#connections.push(...(await Promise.all(opening)));
-    }
-  }
-
-  #open(): Promise<RawConnection> {
-    const port = this.#side.members[0]?.ports.client ?? 0;
-    const address = { host: "127.0.0.1", port };
-    // These connections send no pings, so the session timeout must be longer than the run.
-    return RawConnection.open({ ...address, sessionTimeoutMs: 3_600_000, openTimeoutMs: 60_000 });
-  }
-
-  async #report(what: string): Promise<void> {
-    await sleep(SETTLE_MS);
-    const { rssBytes } = readProcessUsage(this.#side.servers[0]?.pid ?? 0);
-    print(what, `${(rssBytes / 1e6).toFixed(0)} MB`);
-  }
-
-  async #seconds(what: string, work: () => Promise<void>): Promise<void> {
-    const startedMs = performance.now();
-    await work();
-    print(what, `${((performance.now() - startedMs) / 1000).toFixed(1)} s`);
-  }
-}
-
-function print(what: string, figure: string): void {
-  console.log(`${what.padEnd(32)}${figure.padStart(12)}`);
-}
-
-const options = parseOptions();
-const side = await startSide({
-  name: SideName.ours,
-  serverCount: 1,
-  baseFolder: openWorkspace().folder,
-  config: { maxClientCnxns: 0, maxSessionTimeout: 3_600_000 },
+const { values } = parseArgs({
+  options: {
+    nodes: { type: "string", default: "1e6" },
+    "value-bytes": { type: "string" },
+    directories: { type: "string" },
+    sessions: { type: "string", default: "10000" },
+  },
 });
-try {
-  await new SizesRun(side, options).run();
-} finally {
-  await side.stop();
+const chosen: TreeShape = {
+  nodes: parseNumber("--nodes", values.nodes, 1, 1e8),
+  valueBytes: parseNumber("--value-bytes", values["value-bytes"] ?? "100", 0, 1e6),
+  directories: parseNumber("--directories", values.directories ?? "1000", 1, 1e5),
+};
+const sessions = parseNumber("--sessions", values.sessions, 0, 50_000);
+
+async function settledMb(side: Side): Promise<number> {
+  await sleep(SETTLE_MS);
+  return readProcessUsage(side.servers[0]!.pid).rssBytes / 1e6;
+}
+
+async function printRss(when: string, side: Side, shape: TreeShape): Promise<void> {
+  const target = shape.nodes === 1e6 ? targetsMb.get(shape.valueBytes) : undefined;
+  printFigure(`RSS ${when}`, await settledMb(side), "MB", target);
+}
+
+/** Gives each node a value of another size, so that all of them move in memory. */
+async function rewrite(side: Side, shape: TreeShape): Promise<void> {
+  const connection = await connectTo(portOf(side));
+  const value = Buffer.alloc(Math.floor(shape.valueBytes * 0.8), "y");
+  await connection.succeedAll(shape.nodes, (at) => encodeSetData(1, pathOf(at, shape), value));
+  await connection.close();
+  await printRss("after all values shrank by a fifth", side, shape);
+}
+
+async function restart(side: Side, shape: TreeShape): Promise<void> {
+  await side.servers[0]!.stop();
+  printFigure("restart until serving", await secondsOf(() => side.restart(0)), "s");
+  await printRss("after the restart", side, shape);
+}
+
+async function addClients(side: Side, shape: TreeShape): Promise<void> {
+  const connections: RawConnection[] = [];
+  const beforeMb = await settledMb(side);
+  const share = Math.floor(shape.nodes / WATCHERS);
+  for (let watcher = 0; watcher < WATCHERS; watcher++) {
+    const connection = await connectTo(portOf(side));
+    connections.push(connection);
+    await connection.succeedAll(share, (at) =>
+      encodeGetData(1, pathOf(watcher * share + at, shape), true),
+    );
+  }
+  const watchedMb = await settledMb(side);
+  printFigure(`more for ${share * WATCHERS} watches`, watchedMb - beforeMb, "MB");
+  for (let count = 0; count < sessions; count += OPENING) {
+    const opening = Array.from({ length: OPENING }, () => connectTo(portOf(side)));
+    connections.push(...(await Promise.all(opening)));
+  }
+  printFigure(`more for ${sessions} idle sessions`, (await settledMb(side)) - watchedMb, "MB");
+  for (const connection of connections) connection.destroy();
+}
+
+async function list(side: Side, shape: TreeShape): Promise<void> {
+  const lister = new Worker(new URL("listing-worker.ts", import.meta.url), {
+    workerData: portOf(side),
+  });
+  await once(lister, "message");
+  const other = await connectTo(portOf(side));
+  const listing = secondsOf(async () => {
+    for (let round = 0; round < LISTINGS; round++) {
+      lister.postMessage("list");
+      const [count] = (await once(lister, "message")) as [number];
+      if (count !== shape.nodes) throw new Error(`A listing has ${count} of ${shape.nodes} names`);
+    }
+  });
+  const waits = await latenciesDuring(other, encodeGetData(1, "/d0"), listing);
+  printFigure("listing of all nodes", (await listing) / LISTINGS, "s");
+  printFigure(
+    `longest read of another client in ${LISTINGS} listings`,
+    quantile(waits, 1),
+    "ms",
+    WAIT_TARGET_MS,
+  );
+  await Promise.all([other.close(), lister.terminate()]);
+}
+
+const server = { baseFolder: openWorkspace().folder, built: await buildPackage() };
+
+function measure(shape: TreeShape, steps: readonly Step[]): Promise<void> {
+  console.log(
+    `${shape.nodes} nodes of ${shape.valueBytes} bytes; directories: ${shape.directories}`,
+  );
+  return withServer(server, async (side) => {
+    printFigure("RSS of the empty server", await settledMb(side), "MB");
+    printFigure("creation", await secondsOf(() => createNodes(side, shape)), "s");
+    await printRss("after the creation", side, shape);
+    if (shape.directories === 1) await list(side, shape);
+    for (const step of steps) await step(side, shape);
+  });
+}
+
+await measure(chosen, [restart, rewrite, addClients]);
+if (values["value-bytes"] === undefined && values.directories === undefined) {
+  await measure({ ...chosen, valueBytes: 1024 }, [restart]);
+  await measure({ ...chosen, directories: 1 }, []);
 }
