@@ -4,7 +4,7 @@
  * one may be dropped at any time. Siblings are linked in the order of their serials, which lets a
  * cursor notice that a row has been reused, and find its place again.
  */
-import { Field } from "./node-memory.ts";
+import { Family, Field } from "./node-memory.ts";
 import type { NodeMemory } from "./node-memory.ts";
 import { NO_ROW } from "./stat-pages.ts";
 
@@ -23,7 +23,7 @@ export class ChildCursor {
     this.#parent = parent;
     this.#parentSerial = memory.serialOf(parent);
     this.#serialMax = memory.lastSerial;
-    this.#moveTo(memory.get(parent, Field.firstChild));
+    this.#moveTo(memory.getFamily(parent, Family.firstChild));
   }
 
   /** Returns the row of the next child, or `NO_ROW` after the last. */
@@ -60,7 +60,7 @@ export class ChildCursor {
       return memory.get(this.#passed, Field.nextSibling);
     }
     if (memory.serialOf(this.#parent) !== this.#parentSerial) return NO_ROW;
-    let row = memory.get(this.#parent, Field.firstChild);
+    let row = memory.getFamily(this.#parent, Family.firstChild);
     while (row !== NO_ROW && memory.serialOf(row) < this.#nextSerial) {
       row = memory.get(row, Field.nextSibling);
     }

@@ -6,7 +6,7 @@
  */
 import { JuteWriter } from "../wire/index.ts";
 import { ChildCursor } from "./child-cursor.ts";
-import { Field } from "./node-memory.ts";
+import { Family, Field } from "./node-memory.ts";
 import type { NodeMemory } from "./node-memory.ts";
 import { NO_ROW } from "./stat-pages.ts";
 
@@ -47,13 +47,13 @@ export class Listings {
 
   /** True if `write` would hold up other clients. */
   isLong(parent: number): boolean {
-    return this.#memory.get(parent, Field.nameBytes) > LONG_BYTES;
+    return this.#memory.getFamily(parent, Family.nameBytes) > LONG_BYTES;
   }
 
   /** Appends the names as string fields, in order of creation. */
   write(parent: number, writer: JuteWriter): void {
     const memory = this.#memory;
-    if (memory.get(parent, Field.childCount) < CACHED_CHILDREN_MIN || this.isLong(parent)) {
+    if (memory.getFamily(parent, Family.childCount) < CACHED_CHILDREN_MIN || this.isLong(parent)) {
       this.#encode(parent, writer);
       return;
     }
@@ -86,7 +86,7 @@ export class Listings {
       }
       return names.takeCopy();
     };
-    return { bytes: memory.get(parent, Field.nameBytes) + ending.length, next, cancel };
+    return { bytes: memory.getFamily(parent, Family.nameBytes) + ending.length, next, cancel };
   }
 
   /** Must be called when a node gets a child. */
@@ -107,7 +107,7 @@ export class Listings {
   #encode(parent: number, writer: JuteWriter): void {
     const memory = this.#memory;
     const skipBytes = memory.pathBytesOf(parent) + 1;
-    let child = memory.get(parent, Field.firstChild);
+    let child = memory.getFamily(parent, Family.firstChild);
     for (; child !== NO_ROW; child = memory.get(child, Field.nextSibling)) {
       memory.writeName(child, skipBytes, writer);
     }

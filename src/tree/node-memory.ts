@@ -19,26 +19,35 @@ export const Field = {
   aclIndex: STAT_ROW_BYTES,
   sizeClass: STAT_ROW_BYTES + 4,
   slot: STAT_ROW_BYTES + 8,
-  childCount: STAT_ROW_BYTES + 12,
-  /** Bytes that the children's names take as string fields. */
-  nameBytes: STAT_ROW_BYTES + 16,
-  firstChild: STAT_ROW_BYTES + 20,
-  nextSibling: STAT_ROW_BYTES + 24,
+  /** The row of the `Family` fields; `NO_ROW` until the node gets a child. */
+  family: STAT_ROW_BYTES + 12,
+  nextSibling: STAT_ROW_BYTES + 16,
   /** The first child has the last one here. */
-  previousSibling: STAT_ROW_BYTES + 28,
-  pathHash: STAT_ROW_BYTES + 32,
+  previousSibling: STAT_ROW_BYTES + 20,
+  pathHash: STAT_ROW_BYTES + 24,
   /** The checksum state after the path. */
-  pathCrc: STAT_ROW_BYTES + 36,
+  pathCrc: STAT_ROW_BYTES + 28,
 } as const;
 export type Field = (typeof Field)[keyof typeof Field];
 
-const SERIAL_AT = STAT_ROW_BYTES + 40;
+/** Offsets of the fields that only parents need. Most nodes are none. */
+export const Family = {
+  childCount: 0,
+  /** Bytes that the children's names take as string fields. */
+  nameBytes: 4,
+  firstChild: 8,
+} as const;
+export type Family = (typeof Family)[keyof typeof Family];
+
+const FAMILY_BYTES = 12;
+const SERIAL_AT = STAT_ROW_BYTES + 32;
 const ROW_BYTES = SERIAL_AT + 8;
 
 export class NodeMemory implements KeyedRows<PathKey> {
   readonly rows = new StatPages(ROW_BYTES);
   /** See `nodeKind`. */
   readonly reads353: boolean;
+  readonly #families = new StatPages(FAMILY_BYTES);
   readonly #slabs: Slab[] = [];
   #lastSerial = 0;
   /** Offset of the record in the page that `#locate` returned last. */
@@ -69,6 +78,8 @@ export class NodeMemory implements KeyedRows<PathKey> {
   }
 
   free(row: number): void {
+    const family = this.get(row, Field.family);
+    if (family !== NO_ROW) this.#families.giveBack(family);
     this.#freeSlot(this.get(row, Field.sizeClass), this.get(row, Field.slot));
     this.rows.pageOf(row).setFloat64(this.rows.offsetOf(row) + SERIAL_AT, 0, true);
     this.rows.giveBack(row);
@@ -80,6 +91,24 @@ export class NodeMemory implements KeyedRows<PathKey> {
 
   set(row: number, field: Field, value: number): void {
     this.rows.pageOf(row).setInt32(this.rows.offsetOf(row) + field, value, true);
+  }
+
+  getFamily(row: number, field: Family): number {
+    const family = this.get(row, Field.family);
+    if (family === NO_ROW) return 0;
+    return this.#families.pageOf(family).getInt32(this.#families.offsetOf(family) + field, true);
+  }
+
+  setFamily(row: number, field: Family, value: number): void {
+    const present = this.get(row, Field.family);
+    const family = present === NO_ROW ? this.#families.take() : present;
+    const view = this.#families.pageOf(family);
+    const at = this.#families.offsetOf(family);
+    if (present === NO_ROW) {
+      for (let done = 0; done < FAMILY_BYTES; done += 4) view.setInt32(at + done, 0);
+      this.set(row, Field.family, family);
+    }
+    view.setInt32(at + field, value, true);
   }
 
   /** Returns a number that grows with each new node and is never reused; 0 for a free row. */

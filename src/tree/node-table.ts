@@ -7,7 +7,7 @@
 import { ChildCursor } from "./child-cursor.ts";
 import { HashIndex } from "./hash-index.ts";
 import { Listings } from "./listings.ts";
-import { Field, NodeMemory } from "./node-memory.ts";
+import { Family, Field, NodeMemory } from "./node-memory.ts";
 import { PathKey, hashSecret } from "./path-key.ts";
 import { NO_ROW } from "./stat-pages.ts";
 import { ZNode } from "./znode.ts";
@@ -109,7 +109,7 @@ export class NodeTable {
     const cursors: ChildCursor[] = [];
     let row = this.get(path)?.row ?? NO_ROW;
     while (row !== NO_ROW) {
-      if (memory.get(row, Field.childCount) > 0) cursors.push(new ChildCursor(memory, row));
+      if (memory.getFamily(row, Family.childCount) > 0) cursors.push(new ChildCursor(memory, row));
       yield new ZNode(this, row);
       row = NO_ROW;
       while (row === NO_ROW && cursors.length > 0) {
@@ -136,9 +136,9 @@ export class NodeTable {
 
   #link(parent: number, row: number): void {
     const { memory } = this;
-    const first = memory.get(parent, Field.firstChild);
+    const first = memory.getFamily(parent, Family.firstChild);
     if (first === NO_ROW) {
-      memory.set(parent, Field.firstChild, row);
+      memory.setFamily(parent, Family.firstChild, row);
       memory.set(row, Field.previousSibling, row);
       return;
     }
@@ -150,10 +150,10 @@ export class NodeTable {
 
   #unlink(parent: number, row: number): void {
     const { memory } = this;
-    const first = memory.get(parent, Field.firstChild);
+    const first = memory.getFamily(parent, Family.firstChild);
     const previous = memory.get(row, Field.previousSibling);
     const next = memory.get(row, Field.nextSibling);
-    if (row === first) memory.set(parent, Field.firstChild, next);
+    if (row === first) memory.setFamily(parent, Family.firstChild, next);
     else memory.set(previous, Field.nextSibling, next);
     memory.set(next === NO_ROW ? first : next, Field.previousSibling, previous);
   }
@@ -161,7 +161,11 @@ export class NodeTable {
   #countChild(parent: number, pathBytes: number, sign: 1 | -1): void {
     const { memory } = this;
     const nameBytes = 4 + pathBytes - (memory.pathBytesOf(parent) + 1);
-    memory.set(parent, Field.childCount, memory.get(parent, Field.childCount) + sign);
-    memory.set(parent, Field.nameBytes, memory.get(parent, Field.nameBytes) + sign * nameBytes);
+    memory.setFamily(parent, Family.childCount, memory.getFamily(parent, Family.childCount) + sign);
+    memory.setFamily(
+      parent,
+      Family.nameBytes,
+      memory.getFamily(parent, Family.nameBytes) + sign * nameBytes,
+    );
   }
 }

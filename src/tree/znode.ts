@@ -7,7 +7,7 @@ import type { JuteWriter, Stat } from "../wire/index.ts";
 import type { Listings } from "./listings.ts";
 import { nodeKind, visibleOwner } from "./node-kind.ts";
 import type { NodeKind } from "./node-kind.ts";
-import { Field } from "./node-memory.ts";
+import { Family, Field } from "./node-memory.ts";
 import type { NodeMemory } from "./node-memory.ts";
 import { NO_ROW } from "./stat-pages.ts";
 import { StatRow } from "./stat-row.ts";
@@ -62,14 +62,14 @@ export class ZNode extends StatRow {
   }
 
   get childCount(): number {
-    return this.view.getInt32(this.at + Field.childCount, true);
+    return this.table.memory.getFamily(this.row, Family.childCount);
   }
 
   /** The children, in order of creation. */
   get children(): ZNode[] {
     const { memory } = this.table;
     const children: ZNode[] = [];
-    let row = memory.get(this.row, Field.firstChild);
+    let row = memory.getFamily(this.row, Family.firstChild);
     for (; row !== NO_ROW; row = memory.get(row, Field.nextSibling)) {
       children.push(new ZNode(this.table, row));
     }
