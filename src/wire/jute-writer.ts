@@ -11,9 +11,6 @@ const TAKEN_BLOCK_BYTES = 16 * 1024;
 /** After a long message, the next one begins in a block of at most this size. */
 const EXPECTED_BYTES_MAX = 256 * 1024;
 
-/** Longest string, in UTF-16 units, for which a loop is faster than a call out of JavaScript. */
-const SHORT_UNITS_MAX = 32;
-
 const noBytes = Buffer.alloc(0);
 const noView = viewOf(noBytes);
 
@@ -127,33 +124,6 @@ export class JuteWriter {
     const written = this.#buffer.utf8Write(value, at + 4);
     this.#view.setInt32(at, written);
     this.#length = at + 4 + written;
-  }
-
-  /** Writes the part of `value` from unit `from` on as a string field. */
-  writeStringFrom(value: string, from: number): void {
-    const count = value.length - from;
-    if (count > SHORT_UNITS_MAX) {
-      this.writeString(value.slice(from));
-      return;
-    }
-    const at = this.#grow(4 + count);
-    for (let index = 0; index < count; index++) {
-      const unit = value.charCodeAt(from + index);
-      if (unit >= 0x80) {
-        this.#length = at;
-        this.writeString(value.slice(from));
-        return;
-      }
-      this.#buffer[at + 4 + index] = unit;
-    }
-    this.#view.setInt32(at, count);
-  }
-
-  /** Writes a buffer field whose bytes are the units of a string, each below 256. */
-  writeLatin1Buffer(value: string): void {
-    const at = this.#grow(4 + value.length);
-    this.#view.setInt32(at, value.length);
-    this.#buffer.latin1Write(value, at + 4, value.length);
   }
 
   writeVector<T>(values: readonly T[] | null, writeElement: (value: T) => void): void {

@@ -69,18 +69,17 @@ describe("JuteWriter", () => {
     expect(hex((w) => w.writeString(null))).toBe("ffffffff");
     expect(hex((w) => w.writeBuffer(Buffer.from([7])))).toBe("0000000107");
     expect(hex((w) => w.writeBuffer(null))).toBe("ffffffff");
-    expect(hex((w) => w.writeLatin1Buffer("\x00\xff"))).toBe("0000000200ff");
     expect(hex((w) => w.writeVector([1, 2], (value) => w.writeInt(value)))).toBe(
       "000000020000000100000002",
     );
     expect(hex((w) => w.writeVector<number>(null, (value) => w.writeInt(value)))).toBe("ffffffff");
   });
 
-  test("writes the end of a string like a whole string, short or long, ASCII or not", () => {
-    const ends = ["", "name", "é", "naïve", "日本", "n".repeat(32), "n".repeat(33)];
-    for (const end of ends) {
-      const expected = hex((w) => w.writeString(end));
-      expect(hex((w) => w.writeStringFrom(`/é/${end}`, 3))).toBe(expected);
+  test("copies a range of any length from a DataView", () => {
+    const bytes = Buffer.alloc(310, "abcdefghijk");
+    const source = new DataView(bytes.buffer, bytes.byteOffset + 2);
+    for (let to = 3; to < 300; to++) {
+      expect(hex((w) => w.writeBytesOf(source, 3, to))).toBe(bytes.toString("hex", 5, to + 2));
     }
   });
 
