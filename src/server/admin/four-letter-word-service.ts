@@ -5,11 +5,11 @@
  * time.
  */
 import { setImmediate as nextTurn } from "node:timers/promises";
-import type { Socket } from "node:net";
 import type { Logger } from "../../observe/index.ts";
 import type { ClientConnection } from "../clients/client-connection.ts";
 import { FOUR_LETTER_WORDS } from "../../config/index.ts";
 import type { WordOutcome } from "../clients/framed-socket.ts";
+import type { ClientSocket } from "../net/client-socket.ts";
 import { answerFourLetterWord } from "./four-letter-words.ts";
 import type { WordAnswer } from "./four-letter-words.ts";
 import type { ServerFacts } from "./server-facts.ts";
@@ -68,7 +68,7 @@ export class FourLetterWordService {
     return String(this.#traceMask.value);
   }
 
-  async #send(socket: Socket, word: string, answer: WordAnswer): Promise<void> {
+  async #send(socket: ClientSocket, word: string, answer: WordAnswer): Promise<void> {
     if (typeof answer === "string") {
       socket.end(answer);
     } else if (answer instanceof Promise) {
@@ -92,7 +92,7 @@ export class FourLetterWordService {
 /**
  * Sends `text` in pieces, with a turn of the event loop between them, and closes the connection.
  */
-async function sendInPieces(socket: Socket, text: Iterable<string>): Promise<void> {
+async function sendInPieces(socket: ClientSocket, text: Iterable<string>): Promise<void> {
   const giveUp = setTimeout(() => socket.destroy(), ANSWER_TIME_MAX_MS);
   try {
     let [piece, length] = ["", 0];
@@ -114,7 +114,7 @@ async function sendInPieces(socket: Socket, text: Iterable<string>): Promise<voi
   }
 }
 
-async function write(socket: Socket, piece: string): Promise<void> {
+async function write(socket: ClientSocket, piece: string): Promise<void> {
   if (socket.write(piece)) return nextTurn();
   await new Promise<void>((resolve) => {
     const goOn = (): void => {

@@ -7,7 +7,6 @@
  * Invariant: `#pending` holds every request without a reply, oldest first. Its first request is one
  * whose answer comes from elsewhere (a write, a sync).
  */
-import type { Socket } from "node:net";
 import { SampledTimer } from "../../observe/index.ts";
 import { isReadOp, isWriteOp } from "../../tree/index.ts";
 import type { ReadContext, ReplyRest, TxnResult, Watcher } from "../../tree/index.ts";
@@ -33,6 +32,7 @@ import type { FrameReceiver, WordOutcome } from "./framed-socket.ts";
 import { PendingRequests } from "./pending-requests.ts";
 import { ReplyWriter } from "./reply-writer.ts";
 import { RequestCount } from "./request-count.ts";
+import type { ClientSocket } from "../net/client-socket.ts";
 import { peerAddress } from "../net/socket-address.ts";
 import type { ConnectionActivity } from "../metrics/statistics.ts";
 import { writeWelcome } from "./welcome.ts";
@@ -46,7 +46,7 @@ const OTHER_ENSEMBLE = { scheme: "ensemble", reason: "the client looks for anoth
 export type ClientGate = ConnectionGate<ClientConnection>;
 
 export class ClientConnection implements Watcher, ReadContext, FrameReceiver, LimitedConnection {
-  readonly socket: Socket;
+  readonly socket: ClientSocket;
   readonly remoteAddress: string;
   /**
    * Whether the client came through `secureClientPort`; such connections are reported separately.
@@ -95,7 +95,12 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
   #helloAtMs = 0;
   #isNewSession = false;
 
-  constructor(socket: Socket, gate: ClientGate, frameBytesMax: number, client: AcceptedClient) {
+  constructor(
+    socket: ClientSocket,
+    gate: ClientGate,
+    frameBytesMax: number,
+    client: AcceptedClient,
+  ) {
     this.socket = socket;
     this.isSecure = client.isSecure;
     this.#gate = gate;

@@ -3,8 +3,8 @@
  * connections would use up all descriptors, and the next snapshot or log file would stop the
  * server.
  */
-import type { Socket } from "node:net";
 import type { RateLimitedLog } from "../limits/index.ts";
+import type { ClientSocket } from "../net/client-socket.ts";
 import { peerAddress } from "../net/socket-address.ts";
 
 /**
@@ -28,7 +28,7 @@ export class DescriptorReserve {
   /**
    * Counts a client until its socket is closed. Returns false if too few descriptors would be left.
    */
-  admit(socket: Socket): boolean {
+  admit(socket: ClientSocket): boolean {
     if (this.#count >= this.#clientsMax) {
       this.#complaints.warn("Refusing clients: the other file descriptors are for the server", {
         remote: peerAddress(socket),

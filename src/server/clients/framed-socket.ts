@@ -5,11 +5,11 @@
  * frames. It shows only the first four bytes to the owner, because they may be a four-letter word
  * instead of a frame's length.
  */
-import type { Socket } from "node:net";
 import { Fifo } from "../../base/index.ts";
 import type { ReplyRest } from "../../tree/index.ts";
 import { FrameDecoder, JuteWriter, WireError } from "../../wire/index.ts";
 import { LongReplies } from "./long-replies.ts";
+import type { ClientSocket } from "../net/client-socket.ts";
 
 /** Reasons to hold frames back; they flow when no reason is left. */
 export const HoldReason = {
@@ -63,7 +63,7 @@ export interface FrameReceiver {
 const OUTPUT_BYTES_MAX = 16 * 1024 * 1024;
 
 export class FramedSocket {
-  readonly socket: Socket;
+  readonly socket: ClientSocket;
   /** Output for the next flush; at the end of the turn it holds whole frames only. */
   readonly out = new JuteWriter(256);
   readonly #receiver: FrameReceiver;
@@ -78,7 +78,7 @@ export class FramedSocket {
   #isEnded = false;
   #long: LongReplies | undefined;
 
-  constructor(socket: Socket, receiver: FrameReceiver, frameBytesMax: number) {
+  constructor(socket: ClientSocket, receiver: FrameReceiver, frameBytesMax: number) {
     this.socket = socket;
     this.#receiver = receiver;
     this.#decoder = new FrameDecoder(frameBytesMax, (length) => {

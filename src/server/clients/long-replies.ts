@@ -3,18 +3,18 @@
  * While it has bytes left, nothing else may be written to the socket. Later replies and watch
  * events therefore keep their order.
  */
-import type { Writable } from "node:stream";
 import { Fifo } from "../../base/index.ts";
 import type { ReplyRest } from "../../tree/index.ts";
+import type { ClientSocket } from "../net/client-socket.ts";
 
 export class LongReplies {
-  readonly #socket: Writable;
+  readonly #socket: ClientSocket;
   readonly #done: () => void;
   readonly #parts = new Fifo<Buffer | ReplyRest>();
   #bytesLeft = 0;
 
   /** @param done called whenever the socket has got the last byte. */
-  constructor(socket: Writable, done: () => void) {
+  constructor(socket: ClientSocket, done: () => void) {
     this.#socket = socket;
     this.#done = done;
     socket.once("close", () => this.#cancel());
