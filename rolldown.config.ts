@@ -7,7 +7,11 @@ import { defineConfig } from "rolldown";
 
 export default defineConfig({
   // Workers are found by name, beside the code that starts them.
-  input: ["./src/main/ensemble.ts", "./src/backup/drill-worker.ts"],
+  input: [
+    "./src/main/ensemble.ts",
+    "./src/backup/drill-worker.ts",
+    "./src/server/workers/worker-thread.ts",
+  ],
   platform: "node",
   external: /^[^./]/u,
   // Only `main/` has modules that are imported for their effect.

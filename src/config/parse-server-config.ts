@@ -214,6 +214,7 @@ function readClientLimits(values: ConfigValues) {
     sessionlessTimeoutMs: values.integer("nio.sessionlessCnxnTimeout"),
     juteMaxBufferBytes: values.integer("jute.maxbuffer"),
     zookeeperMaxBufferBytes: readZooKeeperMaxBuffer(values),
+    clientWorkers: values.integer("ensemble.clientWorkers"),
     clientTcpKeepAlive: values.boolean("clientTcpKeepAlive"),
     leaderServes: values.boolean("leaderServes"),
   };

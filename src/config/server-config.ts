@@ -127,6 +127,8 @@ export interface ServerConfig {
   readonly requestLimits: RequestLimitSettings;
   /** Whether clients' sockets have TCP keep-alive. @default false */
   readonly clientTcpKeepAlive: boolean;
+  /** Threads that own clients' sockets; 0 leaves them to the main thread. */
+  readonly clientWorkers: number;
   /** Whether the leader of a quorum accepts clients. @default true */
   readonly leaderServes: boolean;
 

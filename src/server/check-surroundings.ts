@@ -11,6 +11,7 @@ import { checkTokenKeys, openKerberos, openPeerMechanism } from "./auth/index.ts
 import { listen } from "./net/endpoint.ts";
 import { ListenError } from "./net/listen-error.ts";
 import { ServerTls, probeMembers } from "./tls/index.ts";
+import { checkWorkers } from "./workers/index.ts";
 
 /**
  * @returns warnings about certificates, the issuer of tokens, and members not ready for TLS.
@@ -22,6 +23,7 @@ export async function checkSurroundings(config: ServerConfig, clock: Clock): Pro
   const { dataDir, dataLogDir, dataDirAutocreate: createFolders } = config;
   const keys = readServerKeys(config.diskEncryption);
   await checkDataFolders({ dataDir, dataLogDir, createFolders, keys });
+  checkWorkers(config);
   const tls = new ServerTls(config, clock, nullLogger);
   await openKerberos(config.auth, clock, tls.log);
   if (config.quorumSasl !== null) await openPeerMechanism(config.quorumSasl, clock, tls.log);

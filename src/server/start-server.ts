@@ -55,6 +55,7 @@ import { SettingsInForce } from "./settings-in-force.ts";
 import type { Reloaded } from "./settings-in-force.ts";
 import { settleVolume } from "./replica/volume.ts";
 import { ServerTls } from "./tls/index.ts";
+import { checkWorkers } from "./workers/index.ts";
 
 export interface StartServerOptions {
   readonly config: ServerConfig;
@@ -103,6 +104,7 @@ export async function startServer(options: StartServerOptions): Promise<RunningS
   const { config, logger, clock } = options;
   const sid = config.myId ?? STANDALONE_SID;
   const { readConfig = () => loadServerConfig(config.file) } = options;
+  checkWorkers(config);
   const tls = new ServerTls(config, clock, logger);
   const gate = new PeerGate(tls);
   const settings = new SettingsInForce(config, readConfig, logger, tls);
@@ -225,7 +227,7 @@ async function startOn(storage: Storage, context: MemberContext): Promise<Runnin
     processor.authenticator.tokens?.keys.stop();
     clients.close();
     processor.close();
-    await replica.stop();
+    await Promise.all([replica.stop(), clients.stopWorkers()]);
     await files?.drain();
     await audit?.close();
     resolve(undefined);
@@ -312,6 +314,7 @@ async function openPorts(
     replica.ports.close();
     election?.close();
     clients.close();
+    await clients.stopWorkers();
     throw error;
   }
 }

@@ -69,6 +69,7 @@ describe("parseServerConfig() of a standalone server", () => {
       dataDirAutocreate: true,
       leaderServes: true,
       clientTcpKeepAlive: false,
+      clientWorkers: 0,
       tcpKeepAlive: false,
       juteMaxBufferBytes: 1048575,
       forceSync: true,

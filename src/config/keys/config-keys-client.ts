@@ -58,6 +58,16 @@ export const CLIENT_KEYS: readonly ConfigKey[] = [
     doc: "Whether to support ClickHouse Keeper's operations; not with ZooKeeper members.",
   },
   {
+    name: "ensemble.clientWorkers",
+    kind: "integer",
+    isStrict: true,
+    default: "0",
+    unit: "threads",
+    min: 0,
+    max: 64,
+    doc: "Threads for clients' sockets and TLS, to [use more cores](cores.md); 0 is none.",
+  },
+  {
     name: "enforceQuota",
     kind: "boolean",
     default: "false",

@@ -4,7 +4,6 @@
  */
 import { createServer } from "node:net";
 import type { AddressInfo, Server, Socket } from "node:net";
-import { detectTls } from "../net/detect-tls.ts";
 import { isSameEndpoint, listen } from "../net/endpoint.ts";
 import type { Endpoint } from "../net/endpoint.ts";
 
@@ -14,30 +13,20 @@ export interface ClientPortOptions {
   readonly backlog: number | null;
   /** Whether TCP keep-alive is on. */
   readonly tcpKeepAlive: boolean;
-  /** Milliseconds after which a connection that has sent nothing is closed. */
-  readonly silenceTimeoutMs: number;
-}
-
-/** Receivers of accepted sockets; a socket that is not admitted is closed. */
-export interface ClientPortHandlers {
-  /** Whether there is room for another connection. */
-  admit(socket: Socket): boolean;
-  /** Takes a client without TLS; absent where TLS is required. */
-  readonly plain?: (socket: Socket) => void;
-  /** Takes a client that begins a TLS handshake; absent without TLS. */
-  readonly tls?: (socket: Socket) => void;
+  /** Leaves new sockets unread, so that they can go to another thread. */
+  readonly pauseOnConnect: boolean;
 }
 
 export class ClientPort {
   readonly #options: ClientPortOptions;
-  readonly #handlers: ClientPortHandlers;
+  readonly #accept: (socket: Socket) => void;
   #server: Server | undefined;
   #endpoint: Endpoint;
 
-  constructor(options: ClientPortOptions, handlers: ClientPortHandlers) {
+  constructor(options: ClientPortOptions, accept: (socket: Socket) => void) {
     this.#options = options;
     this.#endpoint = options.endpoint;
-    this.#handlers = handlers;
+    this.#accept = accept;
   }
 
   /** The port in use once listening. */
@@ -69,34 +58,13 @@ export class ClientPort {
   }
 
   async #listen(endpoint: Endpoint): Promise<void> {
-    const { backlog, tcpKeepAlive } = this.#options;
-    const server = createServer({ noDelay: true, keepAlive: tcpKeepAlive }, (socket) => {
-      this.#accept(socket);
-    });
+    const { backlog, tcpKeepAlive: keepAlive, pauseOnConnect } = this.#options;
+    const server = createServer({ noDelay: true, keepAlive, pauseOnConnect }, this.#accept);
     this.#server = server;
     await listen(server, endpoint, { what: "client", backlog });
   }
 
   close(): void {
     this.#server?.close();
-  }
-
-  #accept(socket: Socket): void {
-    const { plain, tls } = this.#handlers;
-    if (!this.#handlers.admit(socket)) socket.destroy();
-    else if (plain !== undefined && tls !== undefined) this.#peek(socket, plain, tls);
-    else (plain ?? tls)?.(socket);
-  }
-
-  /** Lets the first byte decide between plain and TLS. */
-  #peek(socket: Socket, plain: (socket: Socket) => void, tls: (socket: Socket) => void): void {
-    detectTls(socket, this.#options.silenceTimeoutMs, (isTls) => {
-      if (isTls) {
-        tls(socket);
-      } else {
-        plain(socket);
-        socket.resume();
-      }
-    });
   }
 }

@@ -1,8 +1,10 @@
 /**
  * All client ports of one server: `clientPort` and `secureClientPort` of its configuration, each
- * with its own limits on connections.
+ * with its own limits on connections. An admitted socket goes to a worker if one runs, and
+ * otherwise stays on this thread.
  */
 import type { Socket } from "node:net";
+import { assert } from "../../base/index.ts";
 import { certificateUris } from "../auth/index.ts";
 import { ClientConnection } from "./client-connection.ts";
 import type { ClientGate } from "./client-connection.ts";
@@ -15,8 +17,12 @@ import type { RateLimitedLog } from "../limits/index.ts";
 import { readFileDescriptors } from "../metrics/file-descriptors.ts";
 import { isLoopback, peerAddress } from "../net/socket-address.ts";
 import type { Endpoint } from "../net/endpoint.ts";
+import type { ClientSocket } from "../net/client-socket.ts";
+import { routeClient } from "../net/route-client.ts";
+import type { ClientRoutes, PortKind } from "../net/route-client.ts";
 import { TlsAcceptor, subjectName } from "../tls/index.ts";
 import type { Credentials, TlsHandlers } from "../tls/index.ts";
+import { WorkerPool } from "../workers/index.ts";
 
 export interface ClientPortsOptions {
   readonly config: ServerConfig;
@@ -40,8 +46,11 @@ export class ClientPorts {
   readonly #gate: ClientGate;
   readonly #added: (connection: ClientConnection) => void;
   readonly #reserve: DescriptorReserve;
+  readonly #routes: ClientRoutes;
+  readonly #workers: WorkerPool;
   readonly #plain: ClientPort | null;
   readonly #secure: ClientPort | null;
+  #isClosed = false;
 
   constructor({ config, complaints, gate, added, credentials }: ClientPortsOptions) {
     this.#config = config;
@@ -49,19 +58,26 @@ export class ClientPorts {
     this.#gate = gate;
     this.#added = added;
     this.#reserve = new DescriptorReserve(readFileDescriptors()?.max ?? null, complaints);
-    const plain = (socket: Socket): void => {
+    const plain = (socket: ClientSocket): void => {
       this.#countPlain(socket);
       this.#add(socket, { subject: null, isSecure: false });
     };
-    const acceptor = new TlsAcceptor(complaints, this.#tlsHandlers());
-    const tls =
-      credentials === null ? {} : { tls: (socket: Socket) => acceptor.accept(socket, credentials) };
+    const handlers = this.#tlsHandlers();
+    const acceptor = new TlsAcceptor(complaints, { ...handlers });
+    const { sessionlessTimeoutMs: silenceTimeoutMs } = config;
+    this.#routes = {
+      silenceTimeoutMs,
+      plain,
+      tls: (socket) => {
+        assert(credentials !== null, "A port with TLS has credentials");
+        acceptor.accept(socket, credentials);
+      },
+    };
+    const forWorkers = { ...handlers, plain, silenceTimeoutMs, credentials, complaints };
+    this.#workers = new WorkerPool(config.clientWorkers, forWorkers);
     const { clientPort, clientPortAddress, secureClientPort, secureClientPortAddress } = config;
-    this.#plain = this.#port(clientPort, clientPortAddress, {
-      ...(config.isClientTlsRequired ? {} : { plain }),
-      ...(config.clientPortUnification ? tls : {}),
-    });
-    this.#secure = this.#port(secureClientPort, secureClientPortAddress, tls);
+    this.#plain = this.#port(clientPort, clientPortAddress, kindOfClientPort(config));
+    this.#secure = this.#port(secureClientPort, secureClientPortAddress, "tls");
   }
 
   /** The port in use for plain clients once listening; 0 when there is none. */
@@ -76,6 +92,7 @@ export class ClientPorts {
 
   /** @throws ListenError when a port cannot be opened. */
   async listen(): Promise<void> {
+    await this.#workers.start();
     for (const port of [this.#plain, this.#secure]) {
       await port?.listen();
     }
@@ -91,32 +108,41 @@ export class ClientPorts {
   }
 
   close(): void {
+    this.#isClosed = true;
     this.#plain?.close();
     this.#secure?.close();
   }
 
-  #port(
-    port: number | null,
-    address: string | null,
-    takers: Readonly<Partial<Record<"plain" | "tls", (socket: Socket) => void>>>,
-  ): ClientPort | null {
+  /** Ends the workers and their connections, after the output so far. */
+  stopWorkers(): Promise<void> {
+    return this.#workers.stop();
+  }
+
+  #port(port: number | null, address: string | null, kind: PortKind): ClientPort | null {
     if (port === null) return null;
     const { clientPortListenBacklog: backlog, clientTcpKeepAlive: tcpKeepAlive } = this.#config;
-    const { sessionlessTimeoutMs: silenceTimeoutMs } = this.#config;
+    const pauseOnConnect = this.#config.clientWorkers > 0;
     const endpoint = { host: address ?? "0.0.0.0", port };
     const count = new ConnectionCount(this.#config.live);
-    const admit = (socket: Socket): boolean => {
+    const admit = (socket: ClientSocket): boolean => {
       const isAdmitted = this.#reserve.admit(socket) && this.#isWithin(count, socket);
       if (!isAdmitted) this.#gate.metrics.connectionsRejected += 1;
       return isAdmitted;
     };
-    return new ClientPort(
-      { endpoint, backlog, tcpKeepAlive, silenceTimeoutMs },
-      { admit, ...takers },
-    );
+    const take = (socket: Socket): void => {
+      const worker = this.#workers.choose();
+      if (worker !== undefined) worker.adopt(socket, kind, admit);
+      else if (admit(socket)) routeClient(socket, kind, this.#routes);
+      else socket.destroy();
+    };
+    return new ClientPort({ endpoint, backlog, tcpKeepAlive, pauseOnConnect }, (socket) => {
+      // A client that closes and connects again may be here before its worker's report.
+      if (count.exceededBy(peerAddress(socket)) === null) take(socket);
+      else this.#workers.afterDepartures(() => take(socket));
+    });
   }
 
-  #isWithin(count: ConnectionCount, socket: Socket): boolean {
+  #isWithin(count: ConnectionCount, socket: ClientSocket): boolean {
     const exceeded = count.admit(socket);
     if (exceeded === null) return true;
     const limit = this.#config.live[exceeded];
@@ -124,13 +150,13 @@ export class ClientPorts {
     return false;
   }
 
-  #countPlain(socket: Socket): void {
+  #countPlain(socket: ClientSocket): void {
     const { metrics } = this.#gate;
     if (isLoopback(peerAddress(socket))) metrics.plainLocalConnections += 1;
     else metrics.plainRemoteConnections += 1;
   }
 
-  #tlsHandlers(): TlsHandlers {
+  #tlsHandlers(): TlsHandlers<ClientSocket> {
     return {
       secured: (socket, certificate) => {
         const subject = certificate && subjectName(certificate);
@@ -147,8 +173,12 @@ export class ClientPorts {
     };
   }
 
-  #add(socket: Socket, client: AcceptedClient): void {
+  #add(socket: ClientSocket, client: AcceptedClient): void {
     const { juteMaxBufferBytes, sessionlessTimeoutMs } = this.#config;
+    if (this.#isClosed) {
+      socket.destroy();
+      return;
+    }
     const connection = new ClientConnection(socket, this.#gate, juteMaxBufferBytes, client);
     socket.setTimeout(sessionlessTimeoutMs, () => {
       if (connection.isOpen) return;
@@ -157,4 +187,9 @@ export class ClientPorts {
     });
     this.#added(connection);
   }
+}
+
+function kindOfClientPort({ isClientTlsRequired, clientPortUnification }: ServerConfig): PortKind {
+  if (isClientTlsRequired) return "tls";
+  return clientPortUnification ? "both" : "plain";
 }

@@ -2,7 +2,7 @@
  * Counts the connections of one client port, in total and by address, up to the limits. As in
  * ZooKeeper, both limits apply to each port separately.
  */
-import type { Socket } from "node:net";
+import type { ClientSocket } from "../net/client-socket.ts";
 import { peerAddress } from "../net/socket-address.ts";
 
 /** The limits. They may change at any time; existing connections stay. */
@@ -22,15 +22,21 @@ export class ConnectionCount {
     this.#limits = limits;
   }
 
-  /** Counts a connection until its client is gone. Returns the limit that it exceeds, or null. */
-  admit(socket: Socket): keyof ConnectionLimits | null {
+  /** Returns the limit that one more connection from this address would exceed, or null. */
+  exceededBy(address: string): keyof ConnectionLimits | null {
     const { maxClientCnxns, maxCnxns } = this.#limits;
-    const address = peerAddress(socket);
-    const fromAddress = this.#byAddress.get(address) ?? 0;
     if (maxCnxns > 0 && this.#count >= maxCnxns) return "maxCnxns";
-    if (maxClientCnxns > 0 && fromAddress >= maxClientCnxns) return "maxClientCnxns";
+    const fromAddress = this.#byAddress.get(address) ?? 0;
+    return maxClientCnxns > 0 && fromAddress >= maxClientCnxns ? "maxClientCnxns" : null;
+  }
+
+  /** Counts a connection until its client is gone. Returns the limit that it exceeds, or null. */
+  admit(socket: ClientSocket): keyof ConnectionLimits | null {
+    const address = peerAddress(socket);
+    const exceeded = this.exceededBy(address);
+    if (exceeded !== null) return exceeded;
     this.#count += 1;
-    this.#byAddress.set(address, fromAddress + 1);
+    this.#byAddress.set(address, (this.#byAddress.get(address) ?? 0) + 1);
     let isCounted = true;
     const release = (): void => {
       if (!isCounted) return;

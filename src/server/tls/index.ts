@@ -10,5 +10,5 @@ export { revokes } from "./revocation-lists.ts";
 export { serveHttps } from "./serve-https.ts";
 export { ServerTls } from "./server-tls.ts";
 export { subjectName } from "./subject-name.ts";
-export { TlsAcceptor } from "./tls-acceptor.ts";
+export { TlsAcceptor, reportFailedHandshake } from "./tls-acceptor.ts";
 export type { TlsHandlers } from "./tls-acceptor.ts";

@@ -8,21 +8,30 @@ import type { X509Certificate } from "node:crypto";
 import { reverse } from "node:dns/promises";
 import type { Socket } from "node:net";
 import { createServer } from "node:tls";
-import type { Server, TLSSocket } from "node:tls";
+import type { SecureContext, Server, TLSSocket } from "node:tls";
 import type { LoginRefusal } from "../audit/index.ts";
 import type { RateLimitedLog } from "../limits/index.ts";
 import type { TlsSettings } from "../../config/index.ts";
 import { peerAddress } from "../net/socket-address.ts";
-import type { Credentials } from "./credentials.ts";
+import type { TlsUse } from "./credentials.ts";
+
+type Warnings = Pick<RateLimitedLog, "warn">;
+
+/** The part of `Credentials` that a handshake needs. */
+export interface AcceptorCredentials {
+  readonly use: TlsUse;
+  readonly settings: TlsSettings;
+  refresh(): { readonly context: SecureContext };
+}
 
 /** Callbacks for the sockets. */
-export interface TlsHandlers {
+export interface TlsHandlers<Secured = TLSSocket> {
   /**
    * Takes a socket whose handshake is done.
    *
    * @param certificate - the verified certificate of the other end; null without one.
    */
-  secured(socket: TLSSocket, certificate: X509Certificate | null): void;
+  secured(socket: Secured, certificate: X509Certificate | null): void;
   /**
    * Called when a handshake failed; its socket is being closed.
    *
@@ -35,20 +44,20 @@ export interface TlsHandlers {
 const HANG_UP = "socket hang up";
 
 export class TlsAcceptor {
-  readonly #log: RateLimitedLog;
+  readonly #log: Warnings;
   readonly #handlers: TlsHandlers;
   /** They never listen; they run the handshakes. */
-  readonly #servers = new WeakMap<Credentials, Server>();
+  readonly #servers = new WeakMap<AcceptorCredentials, Server>();
   /** By accepted socket. When Node reports a bad certificate, the address is gone already. */
   readonly #addresses = new WeakMap<Socket, string>();
 
-  constructor(log: RateLimitedLog, handlers: TlsHandlers) {
+  constructor(log: Warnings, handlers: TlsHandlers) {
     this.#log = log;
     this.#handlers = handlers;
   }
 
   /** Begins the handshake. Bytes that were already read must be put back with `unshift`. */
-  accept(socket: Socket, credentials: Credentials): void {
+  accept(socket: Socket, credentials: AcceptorCredentials): void {
     const server = this.#servers.get(credentials) ?? this.#addServer(credentials);
     // The context that Node's server creates lacks `allowPartialTrustChain`.
     Object.assign(server, { _sharedCreds: credentials.refresh().context });
@@ -56,7 +65,7 @@ export class TlsAcceptor {
     server.emit("connection", socket);
   }
 
-  #addServer(credentials: Credentials): Server {
+  #addServer(credentials: AcceptorCredentials): Server {
     const { clientAuth, handshakeTimeoutMs } = credentials.settings;
     const options = {
       ca: [],
@@ -77,7 +86,7 @@ export class TlsAcceptor {
     return server;
   }
 
-  async #verify(socket: TLSSocket, credentials: Credentials): Promise<void> {
+  async #verify(socket: TLSSocket, credentials: AcceptorCredentials): Promise<void> {
     // Until the socket is handed over, its errors need a handler.
     socket.on("error", () => undefined);
     const certificate = socket.getPeerX509Certificate();
@@ -94,14 +103,26 @@ export class TlsAcceptor {
     }
   }
 
-  #refuse(socket: TLSSocket, { use }: Credentials, reason: string): void {
-    const { _parent: accepted = socket } = socket as { _parent?: Socket };
-    const remote = this.#addresses.get(accepted) ?? peerAddress(socket);
-    const refusal = reason === HANG_UP ? null : { scheme: "tls", reason: reason.trim() };
-    this.#handlers.refused(remote, refusal);
-    this.#log.warn("TLS handshake failed", { use, remote, reason }, use);
+  #refuse(socket: TLSSocket, { use }: AcceptorCredentials, reason: string): void {
+    const remote = this.#addresses.get(acceptedSocketOf(socket)) ?? peerAddress(socket);
+    reportFailedHandshake({ use, remote, reason }, this.#handlers, this.#log);
     socket.destroy();
   }
+}
+
+/** Returns the socket that was given to `accept`. */
+export function acceptedSocketOf(socket: TLSSocket): Socket {
+  return (socket as { _parent?: Socket })._parent ?? socket;
+}
+
+export function reportFailedHandshake(
+  failure: { readonly use: TlsUse; readonly remote: string; readonly reason: string },
+  handlers: Pick<TlsHandlers, "refused">,
+  log: Warnings,
+): void {
+  const { use, remote, reason } = failure;
+  handlers.refused(remote, reason === HANG_UP ? null : { scheme: "tls", reason: reason.trim() });
+  log.warn("TLS handshake failed", failure, use);
 }
 
 /** Returns the reason why the certificate is not accepted; null when it is. */

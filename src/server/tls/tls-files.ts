@@ -6,7 +6,7 @@ import { constants, createHash } from "node:crypto";
 import type { X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { createSecureContext } from "node:tls";
-import type { SecureContext } from "node:tls";
+import type { SecureContext, SecureContextOptions } from "node:tls";
 import { ConfigError } from "../../config/index.ts";
 import type { TlsSettings } from "../../config/index.ts";
 import { readRevocationLists } from "./revocation-lists.ts";
@@ -16,6 +16,8 @@ import { readKeyStore, readTrustStore } from "./store.ts";
 /** The content of the files at one moment. */
 export interface TlsFiles {
   readonly context: SecureContext;
+  /** For the same context in another thread. They hold the private key. */
+  readonly contextOptions: SecureContextOptions;
   readonly own: X509Certificate;
   /** `own` and its issuers, as far as the key store has them. */
   readonly chain: readonly X509Certificate[];
@@ -30,7 +32,7 @@ export function loadTlsFiles(settings: TlsSettings): TlsFiles {
   const trusted = trustStore === null ? [] : readTrustStore(trustStore);
   const lists = crlFile === null ? [] : readRevocationLists(crlFile);
   try {
-    const context = createSecureContext({
+    const contextOptions: SecureContextOptions = {
       key: key.export({ format: "pem", type: "pkcs8" }),
       cert: chain.map(String).join("\n"),
       ca: trusted.map(String),
@@ -44,8 +46,9 @@ export function loadTlsFiles(settings: TlsSettings): TlsFiles {
       honorCipherOrder: true,
       // Connections outlast tickets, and a resumed TLS session would skip the client's certificate.
       secureOptions: constants.SSL_OP_NO_RENEGOTIATION | constants.SSL_OP_NO_TICKET,
-    });
-    return { context, own: chain[0]!, chain, trusted, lists };
+    };
+    const context = createSecureContext(contextOptions);
+    return { context, contextOptions, own: chain[0]!, chain, trusted, lists };
   } catch (error) {
     throw filesError(settings, `files that OpenSSL accepts (${String(error)})`);
   }

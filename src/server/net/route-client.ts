@@ -1,0 +1,26 @@
+/** Sends a new client on the plain way or to a TLS handshake, by what its port accepts. */
+import type { Socket } from "node:net";
+import { detectTls } from "./detect-tls.ts";
+
+export type PortKind = "plain" | "tls" | "both";
+
+export interface ClientRoutes {
+  /** Milliseconds that a port of both kinds waits for the first byte. */
+  readonly silenceTimeoutMs: number;
+  plain(socket: Socket): void;
+  tls(socket: Socket): void;
+}
+
+/** The socket may be paused. */
+export function routeClient(socket: Socket, kind: PortKind, routes: ClientRoutes): void {
+  const route = (isTls: boolean): void => {
+    if (isTls) {
+      routes.tls(socket);
+    } else {
+      routes.plain(socket);
+      socket.resume();
+    }
+  };
+  if (kind === "both") detectTls(socket, routes.silenceTimeoutMs, route);
+  else route(kind === "tls");
+}
