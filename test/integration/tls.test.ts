@@ -17,6 +17,7 @@ import { askFourLetterWord, askServerMode } from "../compat/support/four-letter-
 import { WarningLogger } from "../storage/support/storage-world.ts";
 import { TestAuthority, pkcs12Of } from "../support/certificates.ts";
 import type { Credentials } from "../support/certificates.ts";
+import { WORKERS_LINE } from "../support/client-workers.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { watched } from "../support/secrets/log-watch.ts";
 import { RawClient, connectRequest } from "./support/raw-client.ts";
@@ -62,7 +63,7 @@ async function start(
     "4lw.commands.whitelist=*",
     ...settings,
   ];
-  writeFileSync(file, lines.join("\n"));
+  writeFileSync(file, WORKERS_LINE + lines.join("\n"));
   const config = loadServerConfig(file);
   const running = await startServer({ config, logger: watched(logger), clock: systemClock });
   onTestFinished(() => running.stop());
@@ -205,7 +206,8 @@ describe("secureClientPort", () => {
   test("CVE-2026-24281, ZOOKEEPER-4986: a name from a PTR record counts only if allowed", async () => {
     const settings = [secure, "ssl.clientHostnameVerification=true"];
     expect(await isLetIn((await start(settings)).secure, alice)).toBe(false);
-    settings.push("ssl.allowReverseDnsLookup=true");
+    // The mocked resolver exists in this thread only.
+    settings.push("ssl.allowReverseDnsLookup=true", "ensemble.clientWorkers=0");
     expect(await isLetIn((await start(settings)).secure, alice)).toBe(true);
   });
 

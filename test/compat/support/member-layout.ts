@@ -5,6 +5,7 @@
  */
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import path from "node:path";
+import { WORKERS_LINE } from "../../support/client-workers.ts";
 import { findFreePorts } from "./ports.ts";
 
 /** Keys and values of a `zoo.cfg`, in the order in which they are written. */
@@ -73,7 +74,7 @@ export async function layOutEnsemble(
     await mkdir(member.dataFolder, { recursive: true });
     await writeFile(path.join(member.dataFolder, "myid"), `${member.id}\n`);
     const config = { ...memberConfig(member, members, options), ...options.config };
-    await writeFile(member.zooCfgPath, formatZooCfg(config));
+    await writeFile(member.zooCfgPath, WORKERS_LINE + formatZooCfg(config));
   }
   return members;
 }

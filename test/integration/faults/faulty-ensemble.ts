@@ -14,6 +14,7 @@ import type { ServerMode } from "../../compat/support/four-letter-word.ts";
 import { formatZooCfg } from "../../compat/support/member-layout.ts";
 import { startServerProcess } from "../../compat/support/server-process.ts";
 import type { ServerProcess } from "../../compat/support/server-process.ts";
+import { WORKERS_CONFIG } from "../../support/client-workers.ts";
 import { canHaveDiskFaults, diskFaultsIn } from "../../support/disk-faults-library.ts";
 import type { DiskFaults } from "../../support/disk-faults-library.ts";
 import { fillDisk } from "../../support/fill-disk.ts";
@@ -286,6 +287,7 @@ function configOf({ id, disk }: Member, ids: readonly number[], network: Network
     return [`server.${other}`, specOf(network, other, "participant", host)];
   });
   return formatZooCfg({
+    ...WORKERS_CONFIG,
     tickTime: 500,
     initLimit: 10,
     syncLimit: 4,

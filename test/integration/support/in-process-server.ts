@@ -8,6 +8,7 @@ import type { Logger } from "../../../src/observe/index.ts";
 import { loadServerConfig } from "../../../src/config/index.ts";
 import { startServer } from "../../../src/server/index.ts";
 import type { RunningServer } from "../../../src/server/start-server.ts";
+import { WORKERS_LINE } from "../../support/client-workers.ts";
 import { temporaryFolder } from "../../support/temporary-folder.ts";
 import { watched } from "../../support/secrets/log-watch.ts";
 
@@ -27,7 +28,7 @@ export async function startInProcess(
   const file = join(folder, "zoo.cfg");
   writeFileSync(
     file,
-    `dataDir=${join(folder, "data")}
+    `${WORKERS_LINE}dataDir=${join(folder, "data")}
 tickTime=1000
 initLimit=5
 syncLimit=2
