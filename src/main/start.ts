@@ -1,4 +1,4 @@
-#!/usr/bin/env -S node --max-semi-space-size=16
+#!/usr/bin/env -S node --max-semi-space-size=8
 /** The `ensemble` command of the installed package. Even an old Node.js can load this file. */
 import "./node-floor.ts";
 

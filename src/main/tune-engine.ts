@@ -1,4 +1,4 @@
-/** Adapts V8's compilers and garbage collector to a server, whose requests wait for a disk and then die. */
+/** Adapts V8 to a server, whose requests wait for a disk and then die. */
 import { getHeapStatistics, setFlagsFromString } from "node:v8";
 
 const MiB = 1024 * 1024;
@@ -13,9 +13,8 @@ export function tuneEngine(): void {
   setFlagsFromString("--no-allocation-site-pretenuring");
   // Little survives a young collection, so waking other threads costs more than they help.
   setFlagsFromString("--no-parallel-scavenge");
-  // The middle compiler reports DataView accesses as out of bounds that are not. After that, the
-  // top one no longer inlines them.
-  setFlagsFromString("--no-maglev");
+  // Finished compilations would otherwise pile up on other threads, which then keep 20 MiB.
+  setFlagsFromString("--no-maglev-destroy-on-background");
   keepLargeHeapTight();
 }
 

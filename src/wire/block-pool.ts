@@ -7,7 +7,7 @@
 const POWER_MIN = 9;
 const POWER_MAX = 20;
 /** Most bytes that are kept in free blocks of one size. */
-const KEPT_BYTES_MAX = 1024 * 1024;
+const KEPT_BYTES_MAX = 2 * 1024 * 1024;
 
 const freeByPower = Array.from({ length: POWER_MAX + 1 }, (): Block[] => []);
 
