@@ -149,7 +149,7 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
       this.count.answered(0, OpCode.createSession, this.#gate.nowMs() - this.#helloAtMs);
     }
     this.#stage = "open";
-    this.#markDirty();
+    this.markDirty();
     if (timeoutMs === 0) this.end();
     else this.frames.release(HoldReason.connecting);
   }
@@ -192,7 +192,7 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
     if (this.#stage !== "open") return;
     if (acl.length > 0 && !this.#gate.mayRead(acl, this.authInfo)) return;
     this.#replies.notify(type, path, zxid);
-    this.#markDirty();
+    this.markDirty();
   }
 
   flush(): void {
@@ -318,7 +318,7 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
   /** Answers a request that this server can answer alone. */
   #answer(xid: number, type: number, reader: JuteReader): void {
     if (type === OpCode.ping) {
-      this.#markDirty();
+      this.markDirty();
       this.#replies.end(this.#replies.begin(Xid.ping, this.#gate.lastZxid, ErrorCode.ok));
     } else if (type === OpCode.setWatches || type === OpCode.setWatches2) {
       const watches = readSetWatches(reader, type === OpCode.setWatches2);
@@ -368,7 +368,7 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
     }
     const frame = this.#replies.begin(xid, 0n, answer.err);
     if (answer.token !== undefined) this.#replies.out.writeBuffer(answer.token);
-    this.#markDirty();
+    this.markDirty();
     this.#replies.end(frame);
     if (answer.isLast) this.end();
   }
@@ -401,7 +401,7 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
    * Ends the reply to a request, but not to a ping or credentials. Returns the length of its frame.
    */
   #endReply(frame: number): number {
-    this.#markDirty();
+    this.markDirty();
     const bytes = this.#replies.end(frame, this.replyRest?.bytes);
     if (this.replyRest !== null) this.frames.sendRest(this.replyRest);
     this.replyRest = null;
@@ -409,7 +409,7 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
     return bytes;
   }
 
-  #markDirty(): void {
+  markDirty(): void {
     if (this.isDirty) return;
     this.isDirty = true;
     this.#gate.hasOutput(this);

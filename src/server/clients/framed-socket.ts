@@ -55,6 +55,8 @@ export interface FrameReceiver {
   checkLength(length: number): void;
   /** Called when the received bytes are not valid frames; the socket is being closed. */
   refused(error: WireError): void;
+  /** Asks for a flush. The owner decides when, because output waits during a hand-over. */
+  markDirty(): void;
   /** Called when the socket is closed. */
   socketClosed(): void;
 }
@@ -136,7 +138,7 @@ export class FramedSocket {
   sendRest(rest: ReplyRest): void {
     this.#long ??= new LongReplies(this.socket, () => {
       if (this.#isEnded) this.end();
-      else this.flush();
+      else this.#receiver.markDirty();
       this.#deliverHeld();
     });
     this.#long.add(this.out.takeCopy(), rest);

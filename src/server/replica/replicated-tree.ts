@@ -107,8 +107,8 @@ export class ReplicatedTree {
   }
 
   /**
-   * Drops transactions that were prepared or received, and not applied. They come back in another way, or
-   * never.
+   * Drops transactions that were prepared or received, and not applied. They come back in another
+   * way, or never.
    */
   forgetProposals(): void {
     this.#preparer = new Preparer(this.#tree, this.#options.prepare);

@@ -39,6 +39,9 @@ test("a long listing lets others go first, but not its connection's events and r
   other.getData(1, "/");
   expect([client.received, other.received]).toEqual([["session"], ["session", "reply 1"]]);
   await passTurns();
+  // The rest waits for the server's flush, which a hand-over may put off.
+  expect(client.received.at(-1)).toBe("reply 2");
+  server.processor.flush();
   expect(client.received.slice(1)).toEqual([
     "reply 1",
     "event nodeChildrenChanged /",
