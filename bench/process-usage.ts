@@ -32,9 +32,11 @@ export function readProcessUsage(pid: number): ProcessUsage {
   };
 }
 
-/** Returns the processor time of the threads that compile in a JVM; 0 for other programs. */
+/** Returns the processor time of the threads that compile in a JVM or in V8; else 0. */
 export function readCompilerSeconds(pid: number): number {
-  const compilers = readThreadFiles(pid, "stat").filter((stat) => /\(C[12] Compiler/.test(stat));
+  const compilers = readThreadFiles(pid, "stat").filter((stat) =>
+    /\((C[12] Compiler|V8Worker)/.test(stat),
+  );
   return sum(compilers.map(parseCpuTicks)) / clockTicksPerSecond();
 }
 

@@ -14,12 +14,12 @@ import type { Row } from "./rows.ts";
 const LOAD_SLACK_MS = 120_000;
 /** Time for the side that was just loaded to finish its background work. */
 const PAUSE_MS = 200;
-/** V8 needs some seconds to compile the hot paths. etcd is compiled already. */
-const WARM_UP_STEP_MS = { ours: 4000, other: 4000, apache: 2000, etcd: 1000 };
-const WARM_UP_MS_MAX = 75_000;
+const WARM_UP_STEP_MS = { ours: 2000, other: 2000, apache: 2000, etcd: 1000 };
+/** V8's compiling threads also collect garbage, so they may never come to rest. */
+const WARM_UP_MS_MAX = { ours: 12_000, other: 12_000, apache: 75_000, etcd: 0 };
 /** This long after its start, the guard no longer waits for a JVM. A cold one cannot fail it. */
 const GUARD_PATIENCE_MS = 140_000;
-/** A JVM is warm when its compilers take less than this share of its processor time. */
+/** A server is warm when its compilers take less than this share of its processor time. */
 const COMPILER_SHARE_MAX = 0.05;
 
 export async function measureRow(
@@ -33,7 +33,7 @@ export async function measureRow(
     if (options.firstLoadSeconds !== undefined) {
       await load(side, row, { warmUpMs: 0, measureMs: options.firstLoadSeconds * 1000 });
     } else if (!(await warmUp(side, row, options.guard ? GUARD_PATIENCE_MS : Infinity))) {
-      isJvmCold = true;
+      isJvmCold ||= side.name === "apache";
     }
   }
   const series = sides.map(({ name }) => ({ side: name, rounds: new Array<LoadResult>() }));
@@ -49,14 +49,17 @@ export async function measureRow(
   return { row, series, isJvmCold };
 }
 
-/** Loads a side for one step, and a JVM while it compiles. Returns false if time runs out. */
+/** Loads a side for one step, and longer while it compiles. Returns false if time runs out. */
 async function warmUp(side: Contender, row: Row, deadlineMs: number): Promise<boolean> {
   const read = () => ({
     compiling: sum(side.serverPids.map(readCompilerSeconds)),
     all: sum(side.serverPids.map((pid) => readProcessUsage(pid).cpuSeconds)),
   });
   const startMs = performance.now();
-  const endMs = Math.min(deadlineMs, startMs + WARM_UP_MS_MAX);
+  const endMs = Math.min(
+    side.name === "apache" ? deadlineMs : Infinity,
+    startMs + WARM_UP_MS_MAX[side.name],
+  );
   let share: number;
   do {
     const before = read();
