@@ -3,9 +3,9 @@
  * few files instead of 600, and none of the other commands' code. Packages stay outside, so that
  * users can audit and update them.
  */
-import { defineConfig } from "rolldown";
+import { build } from "rolldown";
 
-export default defineConfig({
+await build({
   // Workers are found by name, beside the code that starts them.
   input: [
     "./src/main/ensemble.ts",
