@@ -81,6 +81,18 @@ test(
   timeoutMs,
 );
 
+test("the bundled command finds the program of its workers", async () => {
+  const spec = { replicas: 1, config: { "ensemble.clientWorkers": 1 } };
+  const kind = { apiVersion: "ensemble.dev/v1", kind: "Ensemble" };
+  const text = JSON.stringify({ ...kind, metadata: { name: "workers" }, spec });
+  writeFileSync(join(folder, "workers.yaml"), text);
+  const entry = join(installed, readManifest().bin.ensemble);
+  const up = new CommandRun({ folder, entry }, "up", "workers.yaml", ...ANY_PORTS);
+  const [, servers = ""] = await up.match(/^Connection string: (.*)\n/mu);
+  const { stdout } = await runCommand(process.execPath, [entry, "shell", "-s", servers, "ls", "/"]);
+  expect(stdout).toBe("[zookeeper]\n");
+});
+
 test("every part of the bundled command loads, and none waits for the command's end", async () => {
   const main = join(installed, "dist/main");
   const chunks = readdirSync(main).filter((name) => name.endsWith(".chunk.js"));
