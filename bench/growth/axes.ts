@@ -20,8 +20,6 @@ export interface Axis {
   readonly workOf: (size: number) => number;
   /** @default 1 */
   readonly serverCountOf?: (size: number) => number;
-  /** In addition to those of the package. */
-  readonly nodeFlags?: readonly string[];
   /** Gets new servers for each size. */
   readonly measure: (subject: Subject, size: number) => Promise<Figures>;
 }
@@ -51,7 +49,6 @@ export const AXES: readonly Axis[] = [
     label: "Nodes",
     sizes: powersOfTen(3, 7),
     workOf: () => 1,
-    nodeFlags: ["--max-old-space-size=12288"],
     measure: measureNodes,
   },
   {

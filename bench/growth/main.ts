@@ -83,7 +83,6 @@ async function measure(
   const side = await startSide({
     ...servers,
     serverCount,
-    nodeFlagsOf: () => axis.nodeFlags ?? [],
   });
   try {
     return { size, ...(await axis.measure(new Subject(side), size)) };

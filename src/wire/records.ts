@@ -113,32 +113,18 @@ export function writeStat(writer: JuteWriter, stat: Stat): void {
   writer.writeLong(stat.pzxid);
 }
 
-/**
- * Reads a persisted stat. Equal zxids share one bigint, and so do all nodes without an owner. This
- * saves tens of megabytes in a tree of a million nodes, most of which were never changed.
- */
 export function readStatPersisted(reader: JuteReader): StatPersisted {
-  const czxid = reader.readLong();
-  const mzxid = reader.readLong();
   return {
-    czxid,
-    mzxid: mzxid === czxid ? czxid : mzxid,
+    czxid: reader.readLong(),
+    mzxid: reader.readLong(),
     ctimeMs: reader.readLongNumber(),
     mtimeMs: reader.readLongNumber(),
     version: reader.readInt(),
     cversion: reader.readInt(),
     aversion: reader.readInt(),
-    ephemeralOwner: reader.readLong() || NO_OWNER,
-    pzxid: sharedLong(reader, czxid, mzxid),
+    ephemeralOwner: reader.readLong(),
+    pzxid: reader.readLong(),
   };
-}
-
-const NO_OWNER = 0n;
-
-function sharedLong(reader: JuteReader, first: bigint, second: bigint): bigint {
-  const value = reader.readLong();
-  if (value === first) return first;
-  return value === second ? second : value;
 }
 
 export function writeStatPersisted(writer: JuteWriter, stat: Readonly<StatPersisted>): void {
