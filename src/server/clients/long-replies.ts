@@ -7,14 +7,18 @@ import { Fifo } from "../../base/index.ts";
 import type { ReplyRest } from "../../tree/index.ts";
 import type { ClientSocket } from "../net/client-socket.ts";
 
+type Output = Pick<ClientSocket, "write" | "destroyed"> & {
+  once(event: "drain" | "close", listener: () => void): unknown;
+};
+
 export class LongReplies {
-  readonly #socket: ClientSocket;
+  readonly #socket: Output;
   readonly #done: () => void;
   readonly #parts = new Fifo<Buffer | ReplyRest>();
   #bytesLeft = 0;
 
   /** @param done called whenever the socket has got the last byte. */
-  constructor(socket: ClientSocket, done: () => void) {
+  constructor(socket: Output, done: () => void) {
     this.#socket = socket;
     this.#done = done;
     socket.once("close", () => this.#cancel());

@@ -9,7 +9,7 @@ import type { Clock } from "../../base/index.ts";
 import type { Logger } from "../../observe/index.ts";
 import { ReadService, WatchTable, isAllowed } from "../../tree/index.ts";
 import type { TreeListener, TxnResult } from "../../tree/index.ts";
-import { OpCode, Perms, formatHex } from "../../wire/index.ts";
+import { OpCode, Perms } from "../../wire/index.ts";
 import type { Acl, ConnectRequest, DecodedTxn, Id, WireError } from "../../wire/index.ts";
 import type { PeerEvent } from "../../zab/index.ts";
 import { Accounts } from "../accounts/index.ts";
@@ -20,6 +20,7 @@ import type { Logins } from "../auth/index.ts";
 import { ClientAdmission } from "../clients/client-admission.ts";
 import type { ClientConnection, ClientGate } from "../clients/client-connection.ts";
 import { ClientHold } from "../clients/client-hold.ts";
+import { warnOfBadFrame, warnOfLongReply } from "../clients/client-warnings.ts";
 import type { ClientRequest, LongReply } from "../clients/connection-gate.ts";
 import type { ServerConfig } from "../../config/index.ts";
 import type { LeaderSessions } from "../sessions/leader-sessions.ts";
@@ -239,26 +240,13 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
   }
 
   refused(connection: ClientConnection, error: WireError): void {
-    this.#options.complaints.warn("Closing client connection: it sent what cannot be read", {
-      remote: connection.remoteAddress,
-      session: formatHex(connection.sessionId),
-      reason: error.message,
-    });
+    warnOfBadFrame(this.#options.complaints, connection, error);
   }
 
-  replyTooLong(connection: ClientConnection, { type, path, bytes }: LongReply): void {
+  replyTooLong(connection: ClientConnection, reply: LongReply): void {
+    const { complaints, config } = this.#options;
     this.statistics.longReplies += 1;
-    this.#options.complaints.warn(
-      "Reply is longer than jute.maxbuffer: the client may disconnect over it",
-      {
-        remote: connection.remoteAddress,
-        session: formatHex(connection.sessionId),
-        request: type,
-        path,
-        bytes,
-        limit: this.#options.config.juteMaxBufferBytes,
-      },
-    );
+    warnOfLongReply(complaints, connection, reply, config.juteMaxBufferBytes);
   }
 
   hasOutput(connection: ClientConnection): void {
