@@ -5,6 +5,8 @@ export { registerInspect } from "./inspect.ts";
 export { registerMember } from "./member.ts";
 export { registerMirror } from "./mirror.ts";
 export { registerOperator } from "./operator.ts";
+export { exitCodeOfRequest } from "./output/command-error.ts";
+export type { CommandDeps } from "./output/command-deps.ts";
 export { registerRecover } from "./recover.ts";
 export type { ServeDeps } from "./serve.ts";
 export { registerServer } from "./server.ts";

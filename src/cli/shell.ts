@@ -11,7 +11,7 @@ import type { Environment } from "./access/access-options.ts";
 import { readAccess } from "./access/read-access.ts";
 import { readTextLines } from "./read-text-lines.ts";
 import { listCommands } from "./shell/commands.ts";
-import { explainNoServer } from "./shell/explain-no-server.ts";
+import { explainNoServer } from "./access/explain-no-server.ts";
 import { createContext, readCommand } from "./shell/run-command.ts";
 import type { ShellStreams } from "./shell/run-command.ts";
 import { runLines } from "./shell/run-lines.ts";

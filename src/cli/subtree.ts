@@ -3,7 +3,7 @@
  * into a running ensemble. The implementation is loaded only when a command runs.
  */
 import type { Command } from "commander";
-import { addAccessOptions } from "./access/access-options.ts";
+import { addServerOptions } from "./access/server-options.ts";
 import { addMomentOptions } from "./backup.ts";
 import type { ExportFlags, OutputFlags } from "./subtree/run-export.ts";
 import type { ImportFlags } from "./subtree/run-import.ts";
@@ -64,12 +64,11 @@ function registerImport(program: Command, deps: SubtreeDeps): void {
 
 function withConnection(command: Command): Command {
   const collect = (text: string, texts: readonly string[] = []): string[] => [...texts, text];
-  command
-    .option("-s, --server <servers>", "host:port,host:port/chroot", "127.0.0.1:2181")
-    .option("-t, --timeout <ms>", "how long to search for a server", "10000")
-    .option("--session-timeout <ms>", "how long servers keep a silent session", "30000")
-    .option("--auth <identity>", "scheme:credentials; may be given several times", collect);
-  return addAccessOptions(command);
+  return addServerOptions(command).option(
+    "--auth <identity>",
+    "scheme:credentials; may be given several times",
+    collect,
+  );
 }
 
 function withOutput(command: Command): Command {

@@ -1,6 +1,6 @@
 /** Turns the events of an ensemble into the plain lines that `ensemble up` prints. */
 import type { LocalEvent, MemberReport } from "../operator/index.ts";
-import { formatTable } from "./table.ts";
+import { formatTable } from "./output/table.ts";
 
 /**
  * Returns advice against an even number of voters: it needs one more member than the odd number

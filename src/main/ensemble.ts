@@ -23,7 +23,7 @@ import {
   registerSubtree,
   registerUp,
 } from "../cli/index.ts";
-import type { ServeDeps } from "../cli/index.ts";
+import type { CommandDeps, ServeDeps } from "../cli/index.ts";
 import { loadServerConfig } from "../config/index.ts";
 import { exitCodeOf } from "./exit-code.ts";
 import { behaveAsServer, onStopSignal } from "./server-process.ts";
@@ -49,6 +49,7 @@ const servingCommands = new Set([
 
 /** The name of the command that runs. */
 let commandName = "";
+let exitCode = 0;
 
 const print = (line: string): void => {
   console.log(line);
@@ -125,11 +126,22 @@ async function main(): Promise<void> {
 
 /** Adds the commands that work on the nodes and files of an ensemble. */
 function registerDataCommands(program: Command): void {
-  registerShell(program, process);
-  registerRecover(program, { loadServerConfig, print });
   const { stdin, stdout, stderr, env } = process;
+  const deps: CommandDeps = {
+    stdin,
+    stdout,
+    stderr,
+    env,
+    clock: systemClock,
+    onStopSignal,
+    setExitCode: (code) => {
+      exitCode = code;
+    },
+  };
+  registerShell(program, deps);
+  registerRecover(program, { loadServerConfig, print });
   registerBackup(program, { clock: systemClock, print, stderr, env, onStopSignal });
-  registerSubtree(program, { clock: systemClock, stdin, stdout, stderr, env });
+  registerSubtree(program, deps);
   registerMirror(program, { clock: systemClock, print, onStopSignal, host: hostname(), env });
   registerInspect(program, { print });
   registerDecrypt(program, { print });
@@ -158,7 +170,6 @@ function describeFailure(error: unknown): string[] {
   return [inspect(error)];
 }
 
-let exitCode = 0;
 try {
   await main();
 } catch (error) {

@@ -1,4 +1,6 @@
 /** The exit code of a process that ends with an error. */
+import { exitCodeOfRequest } from "../cli/index.ts";
+import { ZkError } from "../client/index.ts";
 
 /** ZooKeeper's exit codes for a failed start, by the code of the error. */
 const serverCodes: ReadonlyMap<unknown, number> = new Map([
@@ -16,6 +18,7 @@ const serverCodes: ReadonlyMap<unknown, number> = new Map([
  * place of a ZooKeeper server, returns ZooKeeper's exit code for a failed start.
  */
 export function exitCodeOf(error: unknown, command: string): number {
+  if (error instanceof ZkError) return exitCodeOfRequest(error.code);
   if (!(error instanceof Error)) return 1;
   const own = "exitCode" in error && typeof error.exitCode === "number" ? error.exitCode : 1;
   if (own !== 1 || command !== "server" || !("code" in error)) return own;

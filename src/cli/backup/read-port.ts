@@ -1,6 +1,6 @@
 /** Reads a port that a user gives as an option. */
 import { BackupError } from "../../backup/index.ts";
-import { readCount } from "./read-retention.ts";
+import { readCount } from "../option-values.ts";
 
 /** @throws BackupError `usage` */
 export function readPort(option: string, text: string): number {

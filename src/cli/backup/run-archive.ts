@@ -25,7 +25,8 @@ import type { BackupDeps, CreateFlags, FollowFlags } from "./backup-deps.ts";
 import { describeArchiverEvent } from "./describe-archiver-event.ts";
 import { createTlsDialler } from "./quorum-tls.ts";
 import { readPort } from "./read-port.ts";
-import { readCount, readRetention } from "./read-retention.ts";
+import { readCount } from "../option-values.ts";
+import { readRetention } from "./read-retention.ts";
 import type { RetentionFlags } from "./read-retention.ts";
 import { withProgress } from "./with-progress.ts";
 

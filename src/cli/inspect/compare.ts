@@ -3,7 +3,7 @@
  * ZooKeeper's counterpart is SnapshotComparer, which has the same thresholds.
  */
 import { readKeyFile } from "../../storage/index.ts";
-import { formatTable } from "../table.ts";
+import { formatTable } from "../output/table.ts";
 import { readTreeSizes } from "./tree-sizes.ts";
 import type { SubtreeSize } from "./tree-sizes.ts";
 

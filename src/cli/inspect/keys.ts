@@ -3,7 +3,7 @@
  * With a key file, it also shows which keys are missing, and which ones no file needs.
  */
 import { listNeededKeys, readKeyFile } from "../../storage/index.ts";
-import { formatTable } from "../table.ts";
+import { formatTable } from "../output/table.ts";
 import { refuseWithoutData } from "./verify.ts";
 
 export async function inspectKeys(

@@ -3,7 +3,7 @@
  * each node of a snapshot. ZooKeeper's counterpart is SnapshotRecursiveSummary.
  */
 import { readKeyFile } from "../../storage/index.ts";
-import { formatTable } from "../table.ts";
+import { formatTable } from "../output/table.ts";
 import { InspectError } from "./inspect-error.ts";
 import { readTreeSizes } from "./tree-sizes.ts";
 

@@ -5,8 +5,7 @@ import { MirrorError, isReserved } from "../../mirror/index.ts";
 import type { MirrorOptions } from "../../mirror/index.ts";
 import type { Environment } from "../access/access-options.ts";
 import { readAccess } from "../access/read-access.ts";
-import { readCount } from "../backup/read-retention.ts";
-import { readMs } from "../subtree/connect.ts";
+import { readCount, readMs } from "../option-values.ts";
 import type { ClientFlags } from "./mirror-flags.ts";
 
 const BYTES_MAX = 1024 ** 3;

@@ -11,7 +11,7 @@ import {
 import type { MirrorEvent, MirrorOptions } from "../../mirror/index.ts";
 import { readPort } from "../backup/read-port.ts";
 import { parseAcl } from "../shell/acl-text.ts";
-import { readMs } from "../subtree/connect.ts";
+import { readMs } from "../option-values.ts";
 import { describeEvent } from "./describe-mirror.ts";
 import type { MirrorDeps, StartFlags } from "./mirror-flags.ts";
 import { readEnd } from "./read-end.ts";

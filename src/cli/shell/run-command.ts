@@ -7,7 +7,7 @@ import { parseArguments } from "./parse-arguments.ts";
 import type { ShellArguments, ShellCommand, ShellContext } from "./shell-command.ts";
 import type { ShellSession } from "./shell-session.ts";
 import { splitLine } from "./split-line.ts";
-import { escapeForTerminal } from "./terminal-text.ts";
+import { escapeForTerminal } from "../output/terminal-text.ts";
 
 /** The shell's input and output streams. */
 export interface ShellStreams {

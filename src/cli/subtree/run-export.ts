@@ -18,9 +18,9 @@ import { formatHex, pathProblem } from "../../wire/index.ts";
 import { chooseEnsemble } from "../backup/choose-ensemble.ts";
 import { readTarget } from "../backup/run-restore.ts";
 import type { RestoreFlags } from "../backup/run-restore.ts";
-import { accessOf, connectByFlags } from "./connect.ts";
-import type { ConnectFlags } from "./connect.ts";
-import { Progress } from "./progress.ts";
+import { accessOf, connectByFlags } from "../access/connect.ts";
+import type { ConnectFlags } from "../access/connect.ts";
+import { Progress } from "../output/progress.ts";
 import type { SubtreeDeps } from "./subtree-deps.ts";
 import { writeFile, writeStream } from "./write-lines.ts";
 

@@ -12,9 +12,10 @@ import type { ImportPlan, ImportStep, Subtree } from "../../backup/index.ts";
 import { FileError } from "../../files/index.ts";
 import { pathProblem } from "../../wire/index.ts";
 import { readTextLines } from "../read-text-lines.ts";
-import { connectByFlags } from "./connect.ts";
-import type { ConnectFlags } from "./connect.ts";
-import { Progress } from "./progress.ts";
+import { connectByFlags } from "../access/connect.ts";
+import type { ConnectFlags } from "../access/connect.ts";
+import { readCount } from "../option-values.ts";
+import { Progress } from "../output/progress.ts";
 import type { SubtreeDeps } from "./subtree-deps.ts";
 import { writeStream } from "./write-lines.ts";
 
@@ -81,11 +82,6 @@ function readPlace(path: string): string {
   const problem = pathProblem(path);
   if (problem === undefined) return path;
   throw new SubtreeError("usage", `--to is '${path}': the path is not valid: ${problem}`);
-}
-
-function readCount(option: string, text: string): number {
-  if (/^\d{1,10}$/u.test(text)) return Number(text);
-  throw new SubtreeError("usage", `${option} is '${text}': expected a whole number`);
 }
 
 function* linesOf(steps: readonly ImportStep[], isJson: boolean): Generator<string> {

@@ -2,7 +2,7 @@
 import { PassThrough } from "node:stream";
 import { expect, test } from "vitest";
 import { formatHexDump } from "../../../src/cli/shell/format-hex-dump.ts";
-import { escapeForTerminal } from "../../../src/cli/shell/terminal-text.ts";
+import { escapeForTerminal } from "../../../src/cli/output/terminal-text.ts";
 import { Terminal } from "../../../src/cli/shell/terminal.ts";
 import { respellOptions } from "../../../src/cli/shell/zkcli-options.ts";
 import { reply } from "../../client/support/server-bytes.ts";

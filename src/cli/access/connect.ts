@@ -1,25 +1,27 @@
-/** Connects the commands for subtrees to an ensemble, with the identities that the user gives. */
-import { SubtreeError } from "../../backup/index.ts";
+/** Connects a command to an ensemble, with the servers and identities that the user gives. */
 import { connect, fixedSession } from "../../client/index.ts";
-import type { EnsembleClient } from "../../client/index.ts";
-import type { Environment } from "../access/access-options.ts";
-import { readAccess, readIdentity } from "../access/read-access.ts";
-import type { Access } from "../access/read-access.ts";
-import { explainNoServer } from "../shell/explain-no-server.ts";
+import type { ClientOptions, EnsembleClient } from "../../client/index.ts";
+import { readMs } from "../option-values.ts";
+import type { Environment } from "./access-options.ts";
+import { explainNoServer } from "./explain-no-server.ts";
+import { readAccess, readIdentity } from "./read-access.ts";
+import type { Access } from "./read-access.ts";
+import type { ServerFlags } from "./server-options.ts";
 
 const BYTES_MAX = 1024 ** 3;
 
-export interface ConnectFlags {
-  readonly server: string;
-  readonly timeout: string;
-  readonly sessionTimeout: string;
+export interface ConnectFlags extends ServerFlags {
   readonly auth?: readonly string[];
 }
 
-/** @throws SubtreeError or AccessError for a wrong option; ZkError when it gets no session. */
+/**
+ * Opens one session, which is not renewed.
+ * @throws CommandError or AccessError for a wrong option; ZkError when it gets no session.
+ */
 export async function connectByFlags(
   flags: ConnectFlags,
   env: Environment,
+  more: ClientOptions = {},
 ): Promise<EnsembleClient> {
   const options = {
     ...fixedSession,
@@ -30,17 +32,13 @@ export async function connectByFlags(
     requestBytesMax: BYTES_MAX,
     replyBytesMax: BYTES_MAX,
     outstandingBytesMax: BYTES_MAX,
+    ...more,
   };
   try {
     return await connect(flags.server, options);
   } catch (error) {
     throw await explainNoServer(error, flags.server, options);
   }
-}
-
-export function readMs(option: string, text: string): number {
-  if (/^[1-9]\d{0,8}$/u.test(text)) return Number(text);
-  throw new SubtreeError("usage", `${option} is '${text}': expected milliseconds`);
 }
 
 /** Returns the access that the shared options and `--auth` give. */

@@ -1,0 +1,30 @@
+/** The options with which a command finds an ensemble and gets access to it. */
+import { Option } from "commander";
+import type { Command } from "commander";
+import { addAccessOptions } from "./access-options.ts";
+
+export interface ServerFlags {
+  readonly server: string;
+  readonly timeout: string;
+  readonly sessionTimeout: string;
+}
+
+/** Adds `--server`, the time limits, and the options for TLS and logins. */
+export function addServerOptions(
+  command: Command,
+  { timeoutMs = 10_000, sessionTimeoutMs = 30_000 } = {},
+): Command {
+  command
+    .addOption(
+      new Option("-s, --server <servers>", "host:port,host:port/chroot")
+        .env("ENSEMBLE_SERVER")
+        .default("127.0.0.1:2181"),
+    )
+    .option("-t, --timeout <ms>", "how long to search for a server", String(timeoutMs))
+    .option(
+      "--session-timeout <ms>",
+      "how long servers keep a silent session",
+      String(sessionTimeoutMs),
+    );
+  return addAccessOptions(command);
+}

@@ -1,0 +1,76 @@
+/**
+ * The output of a command. A command makes one plain object for each result, and `Output` prints it
+ * as text or as a line of JSON. Standard output has the results, and standard error all else.
+ * Colour appears only on terminals, and only stresses words that are there anyway.
+ */
+import { styleText } from "node:util";
+import { Option } from "commander";
+import type { Command } from "commander";
+import type { CommandDeps, Screen } from "./command-deps.ts";
+import { formatJsonLine } from "./json-line.ts";
+import { Progress } from "./progress.ts";
+
+export interface OutputFlags {
+  readonly json?: boolean;
+  readonly color?: "auto" | "always" | "never";
+}
+
+const styles = {
+  good: "green",
+  warning: "yellow",
+  bad: "red",
+  strong: "bold",
+  weak: "dim",
+} as const;
+
+/** Stresses a piece of text, if the output has colours. */
+export type Paint = (tone: keyof typeof styles, text: string) => string;
+
+/** Turns a result into lines for people. It may show only what the result contains. */
+export type TextPrinter<Result> = (result: Result, paint: Paint) => readonly string[];
+
+/** Adds `--json` and `--color` to a command. */
+export function addOutputOptions(command: Command): Command {
+  return command
+    .option("--json", "print one JSON object per line")
+    .addOption(
+      new Option("--color <when>", "use colours")
+        .choices(["auto", "always", "never"])
+        .default("auto"),
+    );
+}
+
+export class Output {
+  readonly isJson: boolean;
+  readonly progress: Progress;
+  readonly paint: Paint;
+  readonly #stdout: Screen;
+  readonly #stderr: Screen;
+
+  constructor(
+    { json = false, color = "auto" }: OutputFlags,
+    { stdout, stderr, env, clock }: Pick<CommandDeps, "stdout" | "stderr" | "env" | "clock">,
+  ) {
+    this.isJson = json;
+    this.progress = new Progress(stderr, () => clock.monotonicMs());
+    this.#stdout = stdout;
+    this.#stderr = stderr;
+    const isWelcome = (env["NO_COLOR"] ?? "") === "" && env["TERM"] !== "dumb";
+    const hasColor = color === "auto" ? stdout.isTTY === true && isWelcome : color === "always";
+    this.paint = (tone, text) =>
+      hasColor ? styleText(styles[tone], text, { validateStream: false }) : text;
+  }
+
+  /** Prints one result. */
+  result<Result extends object>(result: Result, toText: TextPrinter<Result>): void {
+    const lines = this.isJson ? [formatJsonLine(result)] : toText(result, this.paint);
+    this.progress.end();
+    if (lines.length > 0) this.#stdout.write(`${lines.join("\n")}\n`);
+  }
+
+  /** Prints a line that is not part of the result. */
+  remark(line: string): void {
+    this.progress.end();
+    this.#stderr.write(`${line}\n`);
+  }
+}
