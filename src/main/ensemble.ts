@@ -9,23 +9,8 @@ import { readFileSync } from "node:fs";
 import { hostname } from "node:os";
 import { fileURLToPath } from "node:url";
 import { inspect } from "node:util";
-import { Command } from "commander";
-import {
-  registerBackup,
-  registerDecrypt,
-  registerInspect,
-  registerMember,
-  registerMirror,
-  registerOperator,
-  registerRecover,
-  registerServer,
-  registerShell,
-  registerSubtree,
-  registerUp,
-} from "../cli/index.ts";
-import type { CommandDeps, ServeDeps } from "../cli/index.ts";
-import { loadServerConfig } from "../config/index.ts";
 import { exitCodeOf } from "./exit-code.ts";
+import { createProgram } from "./program.ts";
 import { behaveAsServer, onStopSignal } from "./server-process.ts";
 import { systemClock } from "./system-clock.ts";
 import { tuneEngine } from "./tune-engine.ts";
@@ -51,35 +36,19 @@ const servingCommands = new Set([
 let commandName = "";
 let exitCode = 0;
 
-const print = (line: string): void => {
-  console.log(line);
-};
-
 async function main(): Promise<void> {
   let describeServer = (): string => "";
-  const program = new Command("ensemble")
-    .description("A ZooKeeper-compatible coordination service that runs itself")
-    .version(readVersion(), "-V, --version", "print the version")
-    .configureOutput({
-      outputError: (text, write) => write(text.replace(/^error: /u, "ensemble: ")),
-    })
-    .hook("preAction", (_, command) => {
-      commandName = command.name();
-      if (servingCommands.has(commandName)) behaveAsServer(() => describeServer());
-    });
-  registerUp(program, {
+  const program = createProgram({
+    stdin: process.stdin,
+    stdout: process.stdout,
+    stderr: process.stderr,
+    env: process.env,
     clock: systemClock,
+    version: readVersion(),
+    host: hostname(),
     workingFolder: process.cwd(),
+    self: [process.execPath, ...process.execArgv, fileURLToPath(import.meta.url)],
     quickstartFile: fileURLToPath(new URL("../../manifests/quickstart.yaml", import.meta.url)),
-    server: {
-      command: [process.execPath, ...process.execArgv, fileURLToPath(import.meta.url), "member"],
-      env: process.env,
-    },
-    print,
-    onStopSignal,
-  });
-  const serving: ServeDeps = {
-    loadServerConfig,
     startServer: async (options) => {
       tuneEngine();
       // Loaded only here to save memory, because commands such as the operator run no server.
@@ -91,60 +60,15 @@ async function main(): Promise<void> {
     createLogger,
     onStopSignal,
     onStdinEnd: (handler) => process.stdin.once("close", handler).resume(),
-  };
-  registerServer(program, {
-    ...serving,
-    print,
-    checkSurroundings: async (config) => {
-      const { checkSurroundings } = await import("../server/index.ts");
-      return checkSurroundings(config, systemClock);
-    },
-    checkSafety: async (config) => {
-      const { checkSafety } = await import("../server/index.ts");
-      return checkSafety(config, systemClock);
-    },
-    jvmFlags: {
-      server: process.env["SERVER_JVMFLAGS"],
-      common: process.env["JVMFLAGS"],
-    },
-  });
-  registerMember(program, { ...serving, podName: process.env["POD_NAME"] ?? null });
-  registerOperator(program, {
-    createLogger,
-    onStopSignal,
-    env: process.env,
-    host: process.env["POD_NAME"] ?? hostname(),
-    podNamespace: process.env["POD_NAMESPACE"] ?? null,
-  });
-  registerDataCommands(program);
-  program
-    .command("version")
-    .description("print the version")
-    .action(() => console.log(readVersion()));
-  await program.parseAsync();
-}
-
-/** Adds the commands that work on the nodes and files of an ensemble. */
-function registerDataCommands(program: Command): void {
-  const { stdin, stdout, stderr, env } = process;
-  const deps: CommandDeps = {
-    stdin,
-    stdout,
-    stderr,
-    env,
-    clock: systemClock,
-    onStopSignal,
     setExitCode: (code) => {
       exitCode = code;
     },
-  };
-  registerShell(program, deps);
-  registerRecover(program, { loadServerConfig, print });
-  registerBackup(program, { clock: systemClock, print, stderr, env, onStopSignal });
-  registerSubtree(program, deps);
-  registerMirror(program, { clock: systemClock, print, onStopSignal, host: hostname(), env });
-  registerInspect(program, { print });
-  registerDecrypt(program, { print });
+  });
+  program.hook("preAction", (_, command) => {
+    commandName = command.name();
+    if (servingCommands.has(commandName)) behaveAsServer(() => describeServer());
+  });
+  await program.parseAsync();
 }
 
 function createLogger({ file, level }: Omit<LoggerOptions, "isTerminal">): ClosableLogger {

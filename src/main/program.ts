@@ -1,0 +1,90 @@
+/**
+ * Builds the `ensemble` program with all its commands. Building has no side effects, so the page of
+ * commands and the tests see the same program as the user.
+ */
+import { Command } from "commander";
+import {
+  registerBackup,
+  registerDecrypt,
+  registerInspect,
+  registerMember,
+  registerMirror,
+  registerOperator,
+  registerRecover,
+  registerServer,
+  registerShell,
+  registerSubtree,
+  registerUp,
+} from "../cli/index.ts";
+import type { CommandDeps, ServeDeps } from "../cli/index.ts";
+import { loadServerConfig } from "../config/index.ts";
+
+/** What the commands need from the process that runs them. */
+export interface ProgramDeps extends CommandDeps, Omit<ServeDeps, "loadServerConfig"> {
+  readonly version: string;
+  /** The name of this machine. */
+  readonly host: string;
+  readonly workingFolder: string;
+  /** The words that start this program again. */
+  readonly self: readonly [string, ...string[]];
+  /** The file that `ensemble up` runs when the user names none. */
+  readonly quickstartFile: string;
+}
+
+export function createProgram(deps: ProgramDeps): Command {
+  const program = new Command("ensemble")
+    .description("A ZooKeeper-compatible coordination service that runs itself")
+    .version(deps.version, "-V, --version", "print the version")
+    .configureOutput({
+      outputError: (text, write) => write(text.replace(/^error: /u, "ensemble: ")),
+    });
+  registerServingCommands(program, deps);
+  registerDataCommands(program, deps);
+  program
+    .command("version")
+    .description("print the version")
+    .action(() => print(deps.version));
+  return program;
+}
+
+/** Adds the commands that run servers. */
+function registerServingCommands(program: Command, deps: ProgramDeps): void {
+  const { env, clock } = deps;
+  const podName = env["POD_NAME"] ?? null;
+  registerUp(program, { ...deps, server: { command: [...deps.self, "member"], env }, print });
+  registerServer(program, {
+    ...deps,
+    loadServerConfig,
+    print,
+    checkSurroundings: async (config) => {
+      const { checkSurroundings } = await import("../server/index.ts");
+      return checkSurroundings(config, clock);
+    },
+    checkSafety: async (config) => {
+      const { checkSafety } = await import("../server/index.ts");
+      return checkSafety(config, clock);
+    },
+    jvmFlags: { server: env["SERVER_JVMFLAGS"], common: env["JVMFLAGS"] },
+  });
+  registerMember(program, { ...deps, loadServerConfig, podName });
+  registerOperator(program, {
+    ...deps,
+    host: podName ?? deps.host,
+    podNamespace: env["POD_NAMESPACE"] ?? null,
+  });
+}
+
+/** Adds the commands that work on the nodes and files of an ensemble. */
+function registerDataCommands(program: Command, deps: ProgramDeps): void {
+  registerShell(program, deps);
+  registerRecover(program, { loadServerConfig, print });
+  registerBackup(program, { ...deps, print });
+  registerSubtree(program, deps);
+  registerMirror(program, { ...deps, print });
+  registerInspect(program, { print });
+  registerDecrypt(program, { print });
+}
+
+function print(line: string): void {
+  console.log(line);
+}
