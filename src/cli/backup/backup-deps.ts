@@ -9,7 +9,7 @@ export interface BackupDeps {
   readonly env: Environment;
   readonly print: (line: string) => void;
   /** Standard error, for progress. */
-  readonly stderr: { readonly isTTY: boolean; write(text: string): unknown };
+  readonly stderr: { readonly isTTY?: boolean; write(text: string): unknown };
   readonly onStopSignal: (handler: () => void) => void;
 }
 

@@ -24,7 +24,7 @@ export async function withProgress(
   { clock, print, stderr }: Pick<BackupDeps, "clock" | "print" | "stderr">,
   work: (store: ArchiveStore, print: (line: string) => void) => Promise<void>,
 ): Promise<void> {
-  const isLine = stderr.isTTY && !json;
+  const isLine = stderr.isTTY === true && !json;
   if (!isLine && !json) return work(store, print);
   const pauseMs = json ? JSON_MS : LINE_MS;
   let nextMs = clock.monotonicMs() + pauseMs;
