@@ -2,12 +2,10 @@
  * Explains why no server accepted a session. It sends `srvr` to each server of the connection
  * string, because servers answer this command without a session, and it is enabled by default.
  */
-import { connect } from "node:net";
-import { connect as connectTls } from "node:tls";
-import { ZkError, formatServer, parseConnectString, plainSocketError } from "../../client/index.ts";
+import { ZkError, formatServer, parseConnectString } from "../../client/index.ts";
 import type { ClientOptions, ServerAddress, TlsOptions } from "../../client/index.ts";
-
-const ANSWER_MS_MAX = 2000;
+import { askServer } from "../members/ask-word.ts";
+import { escapeForTerminal } from "../output/terminal-text.ts";
 
 /**
  * Returns `error` itself or, when no server accepted a session, an error with the state of each
@@ -20,7 +18,8 @@ export async function explainNoServer(
 ): Promise<unknown> {
   if (!(error instanceof ZkError) || error.code !== "connectionLoss") return error;
   const lines = parseConnectString(servers).servers.map(async (server) => {
-    return `  ${formatServer(server)} ${await stateOf(server, tls)}`;
+    const state = escapeForTerminal(Buffer.from(await stateOf(server, tls)));
+    return `  ${formatServer(server)} ${state}`;
   });
   const message = [error.message, ...(await Promise.all(lines))].join("\n");
   return new ZkError(error.code, message, { cause: error });
@@ -28,33 +27,20 @@ export async function explainNoServer(
 
 /** Returns the state of a server, as text that follows its name. */
 async function stateOf(server: ServerAddress, tls?: TlsOptions): Promise<string> {
-  const answer = await askServer(server, tls);
-  if (answer instanceof Error) return `cannot be reached: ${answer.message}`;
-  if (/not currently serving/u.test(answer)) {
-    return "runs but has no quorum: it waits for other servers";
+  const answer = await askServer(server, { tls });
+  if (answer.ok) {
+    const { mode, causes } = answer.value;
+    const others = causes.filter(({ code }) => code !== "looking-for-leader");
+    const noQuorum = "runs but has no quorum: it waits for other servers";
+    const isLooking = causes.length === 0 || others.length < causes.length;
+    const notServing = isLooking ? noQuorum : "runs but does not serve";
+    const state = mode === null ? notServing : `serves now, as ${mode}`;
+    return [state, ...others.map(({ message }) => message)].join(". ");
   }
-  const mode = /^Mode: (.*)$/mu.exec(answer)?.[1];
-  if (mode !== undefined) return `serves now, as ${mode}`;
+  if (answer.code === "silent") return "accepts connections but is silent: is it frozen?";
+  if (answer.code !== "closed" && answer.code !== "badAnswer") {
+    return `cannot be reached: ${answer.message}`;
+  }
   if (tls !== undefined) return "accepts TLS but does not answer: does it trust this client?";
   return "accepts connections but does not answer: is it a TLS port, or another service?";
-}
-
-function askServer({ host, port }: ServerAddress, tls?: TlsOptions): Promise<string | Error> {
-  return new Promise((resolve) => {
-    const socket = tls === undefined ? connect({ host, port }) : connectTls({ ...tls, host, port });
-    let answer = "";
-    let failure: Error | undefined;
-    socket.setEncoding("utf8");
-    socket.setTimeout(ANSWER_MS_MAX, () => socket.destroy(new Error("no answer")));
-    socket.on("connect", () => socket.write("srvr"));
-    socket.on("data", (text: string) => {
-      answer += text;
-    });
-    socket.on("error", (error: Error) => {
-      failure = plainSocketError(error);
-    });
-    socket.on("close", () => {
-      resolve(answer === "" ? (failure ?? "") : answer);
-    });
-  });
 }

@@ -1,0 +1,30 @@
+/** Reads a server's metrics: with `mntr` or, if that word is not allowed, from the admin server. */
+import type { ServerAddress } from "../../client/index.ts";
+import { askAdmin } from "./ask-admin.ts";
+import { askWord } from "./ask-word.ts";
+import type { AdminAddress, Answer, AskOptions } from "./member.ts";
+import { numberOf, parseMntr } from "./parse-words.ts";
+
+/** Values by their names, without the prefix `zk_`. */
+export type Monitor = ReadonlyMap<string, string>;
+
+export async function askMonitor(
+  address: ServerAddress,
+  admin: AdminAddress | null,
+  options: AskOptions = {},
+): Promise<Answer<Monitor>> {
+  const word = await askWord(address, "mntr", options);
+  if (word.ok) return { ok: true, value: parseMntr(word.value) };
+  if (word.code !== "notAllowed" || admin === null) return word;
+  const answer = await askAdmin(admin, "monitor", options);
+  if (!answer.ok) return word;
+  const entries = Object.entries(answer.value);
+  return { ok: true, value: new Map(entries.map(([name, value]) => [name, String(value)])) };
+}
+
+/** Returns a summary's 99th percentile, under the name of either metrics provider. */
+export function p99Of(monitor: Monitor, name: string): number | null {
+  const count = monitor.get(`cnt_${name}`) ?? monitor.get(`${name}_count`);
+  if (numberOf(count) === 0) return null;
+  return numberOf(monitor.get(`p99_${name}`) ?? monitor.get(`${name}{quantile="0.99"}`));
+}

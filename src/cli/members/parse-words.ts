@@ -1,0 +1,130 @@
+/** Parses the answers to `srvr`, `mntr`, `conf` and `cons`, of Ensemble and of ZooKeeper. */
+import { QuorumConfigError, parseQuorumConfig } from "../../wire/index.ts";
+import type { QuorumConfig } from "../../wire/index.ts";
+
+const MODES = ["leader", "follower", "observer", "standalone", "read-only"] as const;
+
+export type Mode = (typeof MODES)[number];
+
+/** A reason why a server is not ready, as `/readyz` has it. */
+export interface Cause {
+  readonly code: string;
+  readonly message: string;
+}
+
+/** The answer to `srvr more`. Null stands for what the server does not tell. */
+export interface ServerReport {
+  /** Null while the server does not serve. */
+  readonly mode: Mode | null;
+  readonly version: string | null;
+  readonly zxid: bigint | null;
+  /** Includes the connection that asks. */
+  readonly connections: number | null;
+  readonly outstanding: number | null;
+  readonly nodes: number | null;
+  /** Whether the server has added details. ZooKeeper tells none of the fields below. */
+  readonly hasDetails: boolean;
+  readonly id: number | null;
+  readonly ensembleId: string | null;
+  readonly adminPort: number | null;
+  readonly isAdminSecure: boolean;
+  readonly causes: readonly Cause[];
+  /** On a leader: the learners that are in sync, and the txns that each has not acknowledged. */
+  readonly lags: ReadonlyMap<number, number>;
+  /** Only if the server allows `conf`. */
+  readonly config: QuorumConfig | null;
+}
+
+/** Returns null if the text is no answer to `srvr`. */
+export function parseSrvr(text: string): ServerReport | null {
+  const all = (name: string, value = "(.*)"): string[][] =>
+    Array.from(text.matchAll(new RegExp(`^${name}: ${value}$`, "gmu")), (match) => match.slice(1));
+  const one = (name: string, value?: string): string | null => all(name, value)[0]?.[0] ?? null;
+  const count = (name: string): number | null => numberOf(one(name, "(\\d+)"));
+  const mode = MODES.find((each) => each === one("Mode")) ?? null;
+  if (mode === null && !text.includes("not currently serving")) return null;
+  const zxid = one("Zxid", "(0x[0-9a-f]{1,16})");
+  const [adminPort, scheme] = all("Admin port", "(\\d{1,5}) (https?)")[0] ?? [];
+  return {
+    mode,
+    version: one("Zookeeper version", "([^,\\n]*).*"),
+    zxid: zxid === null ? null : BigInt(zxid),
+    connections: count("Connections"),
+    outstanding: count("Outstanding"),
+    nodes: count("Node count"),
+    hasDetails: one("Server id") !== null,
+    id: count("Server id"),
+    ensembleId: one("Ensemble id"),
+    adminPort: Number(adminPort) < 2 ** 16 ? Number(adminPort) : null,
+    isAdminSecure: scheme === "https",
+    causes: all("Cause", "([a-z-]+): (.*)").map(([code = "", message = ""]) => ({ code, message })),
+    lags: new Map(
+      all("Learner", "(\\d+) lag (\\d+)").map(([id, lag]) => [Number(id), Number(lag)]),
+    ),
+    config: parseMembership(all("Member").join("\n")),
+  };
+}
+
+/** Returns the values of `mntr` by their names, without the prefix `zk_`. */
+export function parseMntr(text: string): ReadonlyMap<string, string> {
+  const lines = text.matchAll(/^zk_([^\t\n]+)\t(.*)$/gmu);
+  return new Map(Array.from(lines, ([, name = "", value = ""]) => [name, value.trim()]));
+}
+
+/** The answer to `conf`. */
+export interface ServerSettings {
+  /** Such as `tickTime` and `serverId`. */
+  readonly settings: ReadonlyMap<string, string>;
+  readonly config: QuorumConfig | null;
+}
+
+export function parseConf(text: string): ServerSettings {
+  const [own = "", membership = ""] = text.split(/^membership: *$/mu);
+  const lines = own.matchAll(/^([^=\n]+)=(.*)$/gmu);
+  return {
+    settings: new Map(Array.from(lines, ([, key = "", value = ""]) => [key, value])),
+    config: parseMembership(membership),
+  };
+}
+
+/** Parses the text of `/zookeeper/config`; null if it is invalid or lists no server. */
+export function parseMembership(text: string): QuorumConfig | null {
+  try {
+    const config = parseQuorumConfig(text);
+    return config.servers.size > 0 ? config : null;
+  } catch (error) {
+    if (error instanceof QuorumConfigError) return null;
+    throw error;
+  }
+}
+
+/** A connection with a session, as `cons` shows it. */
+export interface Connection {
+  /** `host:port` of the client. */
+  readonly address: string;
+  readonly session: bigint;
+  readonly timeoutMs: number;
+  /** Packets since the connection was opened, pings included. */
+  readonly received: number;
+  readonly sent: number;
+  readonly queued: number;
+}
+
+/** Leaves out connections without a session. */
+export function parseCons(text: string): Connection[] {
+  return Array.from(text.matchAll(/^ \S*?\/(\S+)\[\w+\]\((.*)\)$/gmu)).flatMap((match) => {
+    const [, address = "", list = ""] = match;
+    const fields = new URLSearchParams(list.replaceAll(",", "&"));
+    const session = fields.get("sid") ?? "";
+    if (!/^0x[0-9a-f]{1,16}$/u.test(session)) return [];
+    const count = (name: string): number => numberOf(fields.get(name)) ?? 0;
+    const counts = { received: count("recved"), sent: count("sent"), queued: count("queued") };
+    return { address, session: BigInt(session), timeoutMs: count("to"), ...counts };
+  });
+}
+
+/** Returns null for a missing value, and for one such as `NaN`. */
+export function numberOf(text: string | null | undefined): number | null {
+  const value = Number.parseFloat(text ?? "");
+  return Number.isFinite(value) ? value : null;
+}
