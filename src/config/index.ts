@@ -7,7 +7,7 @@ export type { ConfigSource } from "./config-source.ts";
 export { decodeProperties } from "./decode-properties.ts";
 export { describeConfigKeys } from "./describe-config-keys.ts";
 export { editProperties } from "./edit-properties.ts";
-export { FOUR_LETTER_WORDS } from "./four-letter-words.ts";
+export { FOUR_LETTER_WORDS, parseFourLetterWords } from "./four-letter-words.ts";
 export { CONFIG_KEYS, findConfigKey, formatProperty, isUsedText } from "./keys/index.ts";
 export type { IdentityLimits, LimitRule, Limits } from "./identity-limits.ts";
 export { readJvmFlags } from "./jvm-flags.ts";
@@ -26,6 +26,8 @@ export type { QuorumDigest, QuorumKerberos, QuorumSaslSettings } from "./quorum-
 export { parseQuorumTls } from "./quorum-tls-settings.ts";
 export type { ConnectionThrottleSettings, LiveSettings, SessionWeights } from "./live-settings.ts";
 export type { AdminConfig, RequestLimitSettings, ServerConfig } from "./server-config.ts";
+export { showEntry } from "./shown-entries.ts";
+export { surveySettings } from "./survey-settings.ts";
 export type {
   FileSetting,
   HttpsSettings,

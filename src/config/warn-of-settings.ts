@@ -13,6 +13,10 @@ export function warnOfSilence(
   if (clientPort === null && values.integerOrNull("secureClientPort") === null) {
     warnings.push(`${values.describeKey("clientPort")}: is not set: no client can connect`);
   }
+  warnOfWrongWords(values, warnings);
+}
+
+export function warnOfWrongWords(values: ConfigValues, warnings: string[]): void {
   const key = "4lw.commands.whitelist";
   for (const word of findWrongWords(values.text(key) ?? "")) {
     const form = "words are in lower case, with commas between them";

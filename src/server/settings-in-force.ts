@@ -44,6 +44,11 @@ export class SettingsInForce {
     this.#digest = config.settingsDigest;
   }
 
+  /** The text of each key that is set and in force. Includes secrets. */
+  get texts(): ReadonlyMap<string, string> {
+    return this.#settings;
+  }
+
   /** Keys whose newest values wait for a restart. */
   get awaitingRestart(): readonly string[] {
     return this.#awaitingRestart;

@@ -11,6 +11,7 @@ export type { QuotaExcess } from "./limits.ts";
 export type { ReplyRest } from "./listings.ts";
 export { NodeKind, ttlOf } from "./node-kind.ts";
 export type { TreeListener } from "./node-store.ts";
+export { publicPerms } from "./open-nodes.ts";
 export type { OpenNodes } from "./open-nodes.ts";
 export { setHashSecret } from "./path-key.ts";
 export { Preparer } from "./prepare.ts";

@@ -123,10 +123,10 @@ describe("Ensemble's admin server, compared with ZooKeeper's", () => {
     const [theirs, ours] = await Promise.all(
       [apache, ensemble].map(({ ports }) => askAdmin(ports[0]!, "/commands")),
     );
-    // Ensemble has seven commands that ZooKeeper does not have.
+    // Ensemble has eight commands that ZooKeeper does not have.
     const own =
-      /<a [^>]*>(accounts|member_state|reload|safety|tls|tls_members|transfer_leadership)<\/a>\n<br\/>\n/gu;
-    expect(ours!.body.toString().match(own)).toHaveLength(7);
+      /<a [^>]*>(accounts|host|member_state|reload|safety|tls|tls_members|transfer_leadership)<\/a>\n<br\/>\n/gu;
+    expect(ours!.body.toString().match(own)).toHaveLength(8);
     expect(ours!.body.toString().replaceAll(own, "")).toBe(theirs!.body.toString());
   });
 

@@ -7,6 +7,7 @@ import { accountCommands } from "./account-commands.ts";
 import { refuseCaller } from "./admin-access.ts";
 import type { AdminCommand, CommandResult } from "./admin-command.ts";
 import type { Method } from "./allowed-methods.ts";
+import { createHostCommands } from "./host-commands.ts";
 import { leadershipCommands } from "./leadership-commands.ts";
 import { memberCommands } from "./member-commands.ts";
 import { quorumCommands } from "./quorum-commands.ts";
@@ -52,6 +53,7 @@ export class AdminCommands {
       ...memberCommands,
       ...settingsCommands,
       ...createTlsCommands(),
+      ...createHostCommands(facts.clock),
       ...createSnapshotCommands(facts.config.admin, facts.clock, logger),
     ];
     for (const command of this.#commands) {

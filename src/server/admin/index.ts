@@ -6,3 +6,4 @@ export { describeServer } from "./four-letter-words.ts";
 export { Probes } from "./probes.ts";
 export { ServerFacts } from "./server-facts.ts";
 export { TraceMask } from "./trace-mask.ts";
+export type { HostAnswer } from "./host-commands.ts";

@@ -1,0 +1,53 @@
+/**
+ * Reads the settings of a running ZooKeeper server, as it reports them. Unlike
+ * `parseServerConfig`, it needs no other file, and skips the entries that Ensemble would refuse.
+ */
+import { ConfigError } from "./config-error.ts";
+import { ConfigValues } from "./config-values.ts";
+import { findExactKey } from "./keys/index.ts";
+import { parseProperties } from "./properties.ts";
+import type { Property } from "./properties.ts";
+import type { ServerConfig } from "./server-config.ts";
+import { sortEntries } from "./sort-entries.ts";
+import { warnOfWrongWords } from "./warn-of-settings.ts";
+
+const FILE = "zoo.cfg";
+
+/**
+ * @param text - the content of the server's file.
+ * @param properties - all its Java system properties. They cause no warnings, because ZooKeeper
+ *     makes most of them from the file's lines.
+ * @throws ConfigError if the text has the wrong syntax.
+ */
+export function surveySettings(
+  text: string,
+  properties: ReadonlyMap<string, string> = new Map(),
+): Pick<ServerConfig, "settings" | "warnings"> {
+  const lines = parseProperties(text, FILE).filter((line) => isAccepted([line], []));
+  const flags = Array.from(properties, ([key, value]) => ({ key, value, line: 0, origin: "-D" }));
+  const accepted = flags.filter((flag) => isAccepted([], [flag]));
+  const { values, warnings } = sort(lines, []);
+  warnOfWrongWords(values, warnings);
+  // Ensemble reads two keys from lines that ZooKeeper takes from its command line only.
+  const effective = lines.filter(({ key }) => findExactKey(key)?.from !== "jvm");
+  return {
+    settings: sort(effective, accepted).values.texts(),
+    warnings: warnings.map((warning) => warning.replace("counts here, but", "has no effect:")),
+  };
+}
+
+function sort(lines: readonly Property[], properties: readonly Property[]) {
+  const sorting = { values: new ConfigValues(FILE), serverLines: [], warnings: [] as string[] };
+  sortEntries(lines, { properties }, sorting);
+  return sorting;
+}
+
+function isAccepted(lines: readonly Property[], properties: readonly Property[]): boolean {
+  try {
+    sort(lines, properties);
+    return true;
+  } catch (error) {
+    if (error instanceof ConfigError) return false;
+    throw error;
+  }
+}

@@ -1,0 +1,61 @@
+/**
+ * Notices when the process stands still, and when the wall clock jumps. Both show only to somebody
+ * who looks at the clocks regularly. It remembers the worst of each kind for an hour.
+ */
+import type { Clock } from "../../base/index.ts";
+
+/** The time between two calls of `look()`. */
+const EVERY_MS = 500;
+const MEMORY_MS = 3_600_000;
+
+/** The largest value of the last hour. After its hour, the next value replaces it. */
+class Worst {
+  value = 0;
+  #atMs = 0;
+
+  add(value: number, nowMs: number): void {
+    if (Math.abs(value) < Math.abs(this.value) && nowMs - this.#atMs < MEMORY_MS) return;
+    this.value = Math.round(value);
+    this.#atMs = nowMs;
+  }
+}
+
+export class HiccupWatch {
+  readonly #clock: Clock;
+  readonly #pause = new Worst();
+  readonly #jump = new Worst();
+  #lastMs: number;
+  #offsetMs: number;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+    this.#lastMs = clock.monotonicMs();
+    this.#offsetMs = clock.wallMs() - this.#lastMs;
+  }
+
+  /** Starts a watch that lasts as long as the process, and does not keep it alive. */
+  static start(clock: Clock): HiccupWatch {
+    const watch = new HiccupWatch(clock);
+    setInterval(() => watch.look(), EVERY_MS).unref();
+    return watch;
+  }
+
+  /** The longest pause was at least so long. */
+  get pauseMs(): number {
+    return this.#pause.value;
+  }
+
+  /** Negative for a jump back. */
+  get clockJumpMs(): number {
+    return this.#jump.value;
+  }
+
+  look(): void {
+    const nowMs = this.#clock.monotonicMs();
+    const offsetMs = this.#clock.wallMs() - nowMs;
+    this.#pause.add(Math.max(0, nowMs - this.#lastMs - EVERY_MS), nowMs);
+    this.#jump.add(offsetMs - this.#offsetMs, nowMs);
+    this.#lastMs = nowMs;
+    this.#offsetMs = offsetMs;
+  }
+}

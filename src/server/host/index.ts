@@ -1,0 +1,7 @@
+/** Public API of `server/host/`: the machine of a server, as `ensemble doctor` examines it. */
+export { HiccupWatch } from "./hiccup-watch.ts";
+export { readHost } from "./read-host.ts";
+export type { HostReport } from "./read-host.ts";
+export type { FolderReport } from "./read-folders.ts";
+export { probePort, resolveHost } from "./read-network.ts";
+export type { PeerReport } from "./read-network.ts";

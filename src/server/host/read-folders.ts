@@ -1,0 +1,133 @@
+/** Describes the data folders: their file systems, the free space, and how fast it is used up. */
+import { readdir, realpath, stat, statfs } from "node:fs/promises";
+import path from "node:path";
+import type { ServerConfig } from "../../config/index.ts";
+import { VERSION_FOLDER } from "../../storage/index.ts";
+import { readProc } from "./read-proc.ts";
+
+export interface FolderReport {
+  readonly key: "dataDir" | "dataLogDir";
+  /** Absolute, with links resolved. The folder may not exist yet. */
+  readonly path: string;
+  /** The folder itself, or the nearest one above it that exists. */
+  readonly existingPath: string;
+  /** Null on other systems than Linux. */
+  readonly mount: Mount | null;
+  /** Null if the file system does not report it. */
+  readonly space: { readonly totalBytes: number; readonly freeBytes: number } | null;
+  /** The server's files on this file system, in both folders. */
+  readonly history: History;
+}
+
+interface Mount {
+  readonly point: string;
+  /** Such as `ext4` or `tmpfs`. */
+  readonly type: string;
+  /** The folder of the file system that is mounted; not `/` for a container's volume. */
+  readonly root: string;
+}
+
+interface History {
+  /** The size of the newest snapshot; 0 if there is none. */
+  readonly snapshotBytes: number;
+  /** New logs and snapshots in the last week; null if the files cover less than an hour. */
+  readonly writtenBytesPerDay: number | null;
+  /** The growth of snapshots in the last week; null in the same case. */
+  readonly snapshotGrowthBytesPerDay: number | null;
+}
+
+interface HistoryFile {
+  readonly isSnapshot: boolean;
+  readonly bytes: number;
+  readonly atMs: number;
+}
+
+const HOUR_MS = 3_600_000;
+const DAY_MS = 24 * HOUR_MS;
+const WEEK_MS = 7 * DAY_MS;
+
+/** Returns one report, or two if the logs have a folder of their own. */
+export async function readFolders(
+  config: Pick<ServerConfig, "dataDir" | "dataLogDir">,
+  nowMs: number,
+): Promise<FolderReport[]> {
+  const isOne = path.resolve(config.dataDir) === path.resolve(config.dataLogDir);
+  const keys = isOne ? (["dataDir"] as const) : (["dataDir", "dataLogDir"] as const);
+  const mounts = parseMounts(await readProc("self/mountinfo"));
+  const folders = await Promise.all(keys.map((key) => readFolder(key, config[key])));
+  return folders.map(({ device, files: _own, ...folder }) => {
+    const files = folders.flatMap((other) => (other.device === device ? other.files : []));
+
+    const mount = mounts.findLast(({ point }) => isWithin(folder.path, point)) ?? null;
+    return { ...folder, mount, history: summarise(files, nowMs) };
+  });
+}
+
+async function readFolder(key: FolderReport["key"], given: string) {
+  const absolute = path.resolve(given);
+  let nearest = absolute;
+  while ((await realpath(nearest).catch(() => null)) === null) nearest = path.dirname(nearest);
+  const existingPath = await realpath(nearest);
+  const blocks = await statfs(existingPath).catch(() => null);
+  return {
+    key,
+    path: path.join(existingPath, path.relative(nearest, absolute)),
+    existingPath,
+    space:
+      blocks === null || blocks.blocks === 0
+        ? null
+        : { totalBytes: blocks.blocks * blocks.bsize, freeBytes: blocks.bavail * blocks.bsize },
+    device: (await stat(existingPath)).dev,
+    files: await listHistory(path.join(absolute, VERSION_FOLDER)),
+  };
+}
+
+async function listHistory(folder: string): Promise<HistoryFile[]> {
+  const files: HistoryFile[] = [];
+  for (const name of await readdir(folder).catch(() => [])) {
+    if (!/^(log|snapshot)\./u.test(name)) continue;
+    // A purge may remove a file during this loop.
+    const found = await stat(path.join(folder, name)).catch(() => null);
+    if (found === null) continue;
+    const isSnapshot = name.startsWith("snapshot");
+    // The end of a log is preallocated, and may be a hole.
+    const bytes = isSnapshot ? found.size : found.blocks * 512;
+    files.push({ isSnapshot, bytes, atMs: found.mtimeMs });
+  }
+  return files;
+}
+
+function summarise(files: readonly HistoryFile[], nowMs: number): History {
+  const perDay = (bytes: number, spanMs: number): number | null =>
+    spanMs < HOUR_MS ? null : Math.round((bytes / spanMs) * DAY_MS);
+  const sorted = files.toSorted((left, right) => left.atMs - right.atMs);
+  const sinceMs = Math.max(nowMs - WEEK_MS, sorted[0]?.atMs ?? nowMs);
+  const written = sorted.reduce((sum, { bytes, atMs }) => sum + (atMs > sinceMs ? bytes : 0), 0);
+  const snapshots = sorted.filter(({ isSnapshot }) => isSnapshot);
+  const [first, last] = [snapshots.find(({ atMs }) => atMs >= sinceMs), snapshots.at(-1)];
+  return {
+    snapshotBytes: last?.bytes ?? 0,
+    writtenBytesPerDay: perDay(written, nowMs - sinceMs),
+    snapshotGrowthBytesPerDay:
+      first && last ? perDay(last.bytes - first.bytes, last.atMs - first.atMs) : null,
+  };
+}
+
+function parseMounts(mountinfo: string): Mount[] {
+  const unescape = (text: string): string =>
+    text.replaceAll(/\\([0-7]{3})/gu, (_, octal: string) =>
+      String.fromCodePoint(Number.parseInt(octal, 8)),
+    );
+  const lines = mountinfo.matchAll(/^\S+ \S+ \S+ (\S+) (\S+) .*? - (\S+) /gmu);
+  const mounts = Array.from(lines, ([, root = "", point = "", type = ""]) => ({
+    point: unescape(point),
+    type,
+    root: unescape(root),
+  }));
+  // The deepest mount above a folder counts, and of those at one point the latest.
+  return mounts.sort((left, right) => left.point.length - right.point.length);
+}
+
+function isWithin(folder: string, point: string): boolean {
+  return point === "/" || folder === point || folder.startsWith(`${point}/`);
+}

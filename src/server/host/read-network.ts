@@ -1,0 +1,104 @@
+/**
+ * Describes the network as this machine sees it: the addresses of the members' names, and which of
+ * their ports accept a connection. A probe sends nothing and closes at once, so it does not replace
+ * a connection between servers.
+ */
+import { lookup } from "node:dns/promises";
+import { connect } from "node:net";
+import { setTimeout as delay } from "node:timers/promises";
+import { errnoOf } from "../../base/index.ts";
+import { WILDCARD_HOSTS } from "../../config/index.ts";
+import type { ServerConfig } from "../../config/index.ts";
+import type { PeerAddress } from "../../wire/index.ts";
+import { readProc } from "./read-proc.ts";
+
+/** One address of a member. */
+export interface PeerReport {
+  readonly id: number;
+  readonly host: string;
+  /** Empty if the name is unknown, or the resolver does not answer. */
+  readonly addresses: string[];
+  /** Empty for this server itself, and for a name without addresses. */
+  readonly ports: PortReport[];
+}
+
+interface PortReport {
+  readonly kind: "quorum" | "election";
+  readonly port: number;
+  readonly state: PortState;
+}
+
+/** `refused`: the host answers, but nothing listens. `unreachable`: no answer, or no route. */
+type PortState = "open" | "refused" | "unreachable";
+
+/** The ports that the system gives to outgoing connections. Ranges include both ends. */
+export interface OutgoingPorts extends PortRange {
+  readonly reserved: PortRange[];
+}
+
+interface PortRange {
+  readonly first: number;
+  readonly last: number;
+}
+
+const LOOKUP_MS_MAX = 3000;
+const CONNECT_MS_MAX = 2000;
+
+export function readPeers({
+  servers,
+  myId,
+}: Pick<ServerConfig, "servers" | "myId">): Promise<PeerReport[]> {
+  const reports = [...servers.values()].flatMap(({ sid, addresses }) =>
+    addresses.map(async (address): Promise<PeerReport> => {
+      const { host } = address;
+      const found = await resolveHost(host);
+      const isProbed = sid !== myId && found.length > 0 && !WILDCARD_HOSTS.includes(host);
+      const ports = isProbed ? await probePeer(address) : [];
+      return { id: Number(sid), host, addresses: found, ports };
+    }),
+  );
+  return Promise.all(reports);
+}
+
+function probePeer({ host, quorumPort, electionPort }: PeerAddress): Promise<PortReport[]> {
+  const probe = async (kind: PortReport["kind"], port: number): Promise<PortReport> => ({
+    kind,
+    port,
+    state: await probePort(host, port),
+  });
+  return Promise.all([probe("quorum", quorumPort), probe("election", electionPort)]);
+}
+
+/** Returns the addresses of a name, or none. */
+export function resolveHost(host: string): Promise<string[]> {
+  const found = lookup(host, { all: true }).then(
+    (entries) => entries.map(({ address }) => address),
+    () => [],
+  );
+  return Promise.race([found, delay(LOOKUP_MS_MAX, [], { ref: false })]);
+}
+
+export function probePort(host: string, port: number): Promise<PortState> {
+  const { promise, resolve } = Promise.withResolvers<PortState>();
+  const socket = connect({ host, port, timeout: CONNECT_MS_MAX });
+  socket.once("connect", () => resolve("open"));
+  socket.once("timeout", () => resolve("unreachable"));
+  socket.on("error", (error) => {
+    resolve(errnoOf(error) === "ECONNREFUSED" ? "refused" : "unreachable");
+  });
+  return promise.finally(() => socket.destroy());
+}
+
+export async function readOutgoingPorts(): Promise<OutgoingPorts | null> {
+  const [range] = parseRanges(await readProc("sys/net/ipv4/ip_local_port_range"));
+  const reserved = parseRanges(await readProc("sys/net/ipv4/ip_local_reserved_ports"));
+  return range === undefined ? null : { ...range, reserved };
+}
+
+/** Parses `32768 60999` and `80,8000-8010`. */
+function parseRanges(text: string): PortRange[] {
+  return Array.from(text.matchAll(/(\d+)(?:[-\t ](\d+))?/gu), ([, first, last = first]) => ({
+    first: Number(first),
+    last: Number(last),
+  }));
+}
