@@ -53,6 +53,7 @@ async function runServer(file: string, flags: ServerFlags, deps: ServerDeps): Pr
   if (flags.check === true) {
     for (const warning of config.warnings) deps.print(`warning: ${warning}`);
     for (const warning of await deps.checkSurroundings(config)) deps.print(`warning: ${warning}`);
+    for (const warning of await findUnknownHosts(config)) deps.print(`warning: ${warning}`);
     for (const line of await deps.checkSafety(config)) deps.print(line);
     deps.print(describeServer(config));
     return;
@@ -61,6 +62,18 @@ async function runServer(file: string, flags: ServerFlags, deps: ServerDeps): Pr
   const logger = deps.createLogger({ file: flags.logFile ?? null, level: flags.logLevel });
   const readConfig = (): ServerConfig => deps.loadServerConfig(file, source);
   await serve({ config, logger, stopWanted, readConfig }, deps);
+}
+
+/** A name may come later, as that of a pod does, so a server starts without it. */
+async function findUnknownHosts({ file, servers }: ServerConfig): Promise<string[]> {
+  const { resolveHost } = await import("../server/index.ts");
+  const lookups = [...servers.values()].flatMap(({ sid, addresses }) =>
+    addresses.map(async ({ host }) => {
+      const isKnown = (await resolveHost(host)).length > 0;
+      return isKnown ? [] : `${file}: server.${sid}: cannot resolve '${host}' on this machine`;
+    }),
+  );
+  return (await Promise.all(lookups)).flat();
 }
 
 function describeServer(config: ServerConfig): string {

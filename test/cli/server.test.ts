@@ -16,7 +16,9 @@ const data = path.join(tmpdir(), "ensemble-check-only");
 const above = path.resolve("test/fixtures/ensemble-up/member-1");
 const start = `dataDir=${data}\nclientPort=2181\n`;
 const quorum = `tickTime=2000\ninitLimit=10\nsyncLimit=5\n${start}`;
-const lines = "server.1=a:2888:3888\nserver.2=b:2888:3888\nserver.3=c:2888:3888:observer\n";
+const lines = ["1=10.0.0.1:2888:3888", "2=10.0.0.2:2888:3888", "3=10.0.0.3:2888:3888:observer"]
+  .map((line) => `server.${line}\n`)
+  .join("");
 
 /** Checks a configuration with this text, and returns the printed lines. */
 async function check(
@@ -59,6 +61,14 @@ test("server --check prints warnings, and the server's id, role, port and folder
       ...["open_root", "world_writable_nodes", "world_readable_nodes", "plain_files"],
     ].map((code): unknown => expect.stringMatching(`^safety: ${code}: `)),
     `server 3 of 3, observer: clients on port 2181, data in ${data}, logs in ${data}/logs`,
+  ]);
+});
+
+test("server --check warns of a member whose name cannot be resolved", async () => {
+  // A name with an empty label is refused before any name server is asked.
+  const printed = await check(`${quorum}${lines.replace("10.0.0.2", "zk2..invalid")}`);
+  expect(printed.filter((line) => line.includes("resolve"))).toEqual([
+    "warning: zoo.cfg: server.2: cannot resolve 'zk2..invalid' on this machine",
   ]);
 });
 
