@@ -1,6 +1,7 @@
 /** Public API of `cli/`: functions that add the commands to a program. */
 export { registerBackup } from "./backup.ts";
 export { registerDecrypt } from "./decrypt.ts";
+export { registerDoctor } from "./doctor.ts";
 export { registerInspect } from "./inspect.ts";
 export { registerMember } from "./member.ts";
 export { registerMirror } from "./mirror.ts";

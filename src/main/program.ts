@@ -6,6 +6,7 @@ import { Command } from "commander";
 import {
   registerBackup,
   registerDecrypt,
+  registerDoctor,
   registerInspect,
   registerMember,
   registerMirror,
@@ -81,6 +82,7 @@ function registerDataCommands(program: Command, deps: ProgramDeps): void {
   registerBackup(program, { ...deps, print });
   registerSubtree(program, deps);
   registerMirror(program, { ...deps, print });
+  registerDoctor(program, deps);
   registerInspect(program, { print });
   registerDecrypt(program, { print });
 }

@@ -1,0 +1,78 @@
+/** The type of a check, and the helpers with which checks word their results. */
+import { Missing } from "./facts.ts";
+import type { Facts, Known, ServerFacts, Subject } from "./facts.ts";
+
+/** A pure function of the facts. It has passed if it returns nothing. */
+export interface Check {
+  /** Also the heading of its section in docs/doctor.md. */
+  readonly name: string;
+  /** Completes "The check has passed: …". */
+  readonly good: string;
+  readonly run: (facts: Facts) => Outcome[];
+}
+
+export type Outcome = Finding | Gap;
+
+export interface Finding {
+  readonly kind: "error" | "warning";
+  /** Empty if it concerns the ensemble as a whole. */
+  readonly servers: readonly string[];
+  /** Sentences without the last full stop. */
+  readonly problem: string;
+  readonly cure: string;
+}
+
+/** A part of a check that lacks its facts. */
+export interface Gap {
+  readonly kind: "notChecked";
+  readonly servers: readonly string[];
+  readonly reason: string;
+  readonly remedy: string;
+}
+
+type Named = Pick<Subject, "name"> | readonly Pick<Subject, "name">[];
+
+export const NEEDS_ENSEMBLE = new Missing(
+  "no running ensemble was asked",
+  "start the servers, and name them with --server",
+);
+
+export function error(about: Named, problem: string, cure: string): Finding {
+  return { kind: "error", servers: namesOf(about), problem, cure };
+}
+
+export function warning(about: Named, problem: string, cure: string): Finding {
+  return { kind: "warning", servers: namesOf(about), problem, cure };
+}
+
+export function gap(about: Named, { reason, remedy }: Missing): Gap {
+  return { kind: "notChecked", servers: namesOf(about), reason, remedy };
+}
+
+/** Judges a fact, or reports that it is missing. */
+export function given<Fact>(
+  about: Named,
+  fact: Known<Fact>,
+  judge: (fact: Fact) => Outcome[],
+): Outcome[] {
+  return fact instanceof Missing ? [gap(about, fact)] : judge(fact);
+}
+
+/** Returns a fact that only adds detail, or undefined. */
+export function optional<Fact>(fact: Known<Fact>): Fact | undefined {
+  return fact instanceof Missing ? undefined : fact;
+}
+
+/** Returns the file and all servers. */
+export function subjectsOf({ file, servers }: Facts): Subject[] {
+  return file === null ? [...servers] : [file, ...servers];
+}
+
+/** Judges each running server, or reports that there is none. */
+export function eachServer(facts: Facts, judge: (server: ServerFacts) => Outcome[]): Outcome[] {
+  return facts.servers.length === 0 ? [gap([], NEEDS_ENSEMBLE)] : facts.servers.flatMap(judge);
+}
+
+function namesOf(about: Named): string[] {
+  return [about].flat().map(({ name }) => name);
+}

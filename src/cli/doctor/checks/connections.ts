@@ -1,0 +1,46 @@
+/** Finds limits on connections and on open files that are nearly used up. */
+import { eachServer, error, given, optional, warning } from "../check.ts";
+import type { Check, Outcome } from "../check.ts";
+import type { Connections, ServerFacts } from "../facts.ts";
+import { textOf } from "../settings.ts";
+
+const WARNING_SHARE = 0.8;
+
+export const connections: Check = {
+  name: "connections",
+  good: "connections and open files are well below their limits",
+  run: (facts) =>
+    eachServer(facts, (server) => [
+      ...given(server, server.connections, (counts) => judgeConnections(server, counts)),
+      ...given(server, server.openFiles, ({ open, max }) => {
+        const cure = "Raise the limit (ulimit -n, or LimitNOFILE of systemd), and restart";
+        return judgeUse(server, [open, max], `${open} of ${max} allowed files are open`, cure);
+      }),
+    ]),
+};
+
+function judgeConnections(server: ServerFacts, counts: Connections): Outcome[] {
+  const { byAddress, perAddressMax } = counts;
+  const outcomes = [...byAddress].flatMap(([address, count]) => {
+    const problem = `${address} has ${count} of ${perAddressMax} connections (maxClientCnxns)`;
+    const cure = "Raise maxClientCnxns for a proxy or NAT. Otherwise find the client that leaks";
+    return judgeUse(server, [count, perAddressMax], problem, cure);
+  });
+  const settings = optional(server.settings);
+  const totalMax = settings ? Number(textOf(settings, "maxCnxns")) : 0;
+  const total = [...byAddress.values()].reduce((sum, count) => sum + count, 0);
+  const problem = `Clients have ${total} of ${totalMax} connections (maxCnxns)`;
+  const cure = "Raise maxCnxns, or add observers";
+  return [...outcomes, ...judgeUse(server, [total, totalMax], problem, cure)];
+}
+
+function judgeUse(
+  server: ServerFacts,
+  [used, max]: readonly [used: number, max: number],
+  problem: string,
+  cure: string,
+): Outcome[] {
+  if (max <= 0 || used < max * WARNING_SHARE) return [];
+  if (used < max) return [warning(server, problem, cure)];
+  return [error(server, `${problem}: new connections are refused`, cure)];
+}

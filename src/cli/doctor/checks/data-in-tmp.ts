@@ -1,0 +1,58 @@
+/** Finds data in places that a reboot, a cleaning job or a new container empties. */
+import type { FolderReport } from "../../../server/index.ts";
+import { error, gap, given, optional, warning } from "../check.ts";
+import type { Check, Outcome } from "../check.ts";
+import { Missing } from "../facts.ts";
+import type { ServerFacts, Subject } from "../facts.ts";
+import { isTrial } from "../settings.ts";
+
+type Folder = Pick<FolderReport, "path"> & { readonly key: string } & Partial<
+    Pick<FolderReport, "mount">
+  >;
+
+const TEMPORARY = /^(\/private)?(\/tmp|\/var\/tmp|\/var\/folders)(?=\/|$)/u;
+const EMPTY_DIR = "an emptyDir, which ends with the pod";
+const NO_MOUNTS = new Missing("the system does not list its mounts", "look at the folder with df");
+
+export const dataInTmp: Check = {
+  name: "data-in-tmp",
+  good: "the data is on a disk that lasts",
+  run: ({ file, servers }) => [...(file ? judge(file) : []), ...servers.flatMap(judgeServer)],
+};
+
+function judgeServer(server: ServerFacts): Outcome[] {
+  if (server.placement?.isVolumeEphemeral === true) {
+    const problem = "The data is on no persistent volume: it ends with the pod";
+    return [error(server, problem, "Give the members PersistentVolumeClaims")];
+  }
+  if (!(server.host instanceof Missing)) return judge(server);
+  // ZooKeeper reports the paths, but not what is mounted there.
+  const found = (optional(server.folders) ?? []).flatMap((folder) => judgeFolder(server, folder));
+  return found.length > 0 ? found : [gap(server, server.host)];
+}
+
+function judge(subject: Subject): Outcome[] {
+  return given(subject, subject.host, ({ folders }) =>
+    folders.flatMap((folder) => judgeFolder(subject, folder)),
+  );
+}
+
+function judgeFolder(subject: Subject, folder: Folder): Outcome[] {
+  const place = describePlace(folder);
+  if (place === null) return folder.mount === null ? [gap(subject, NO_MOUNTS)] : [];
+  const report = isTrial(subject) ? warning : error;
+  const cure = `Stop the server, move the folder to a disk that lasts, and set ${folder.key}`;
+  return [report(subject, `${folder.key} ${folder.path} is in ${place}`, cure)];
+}
+
+function describePlace({ path, mount }: Folder): string | null {
+  if (mount?.root.includes("/kubernetes.io~empty-dir/") === true) return EMPTY_DIR;
+  if (mount?.type === "tmpfs" || mount?.type === "ramfs") {
+    return `memory (${mount.type}), which a reboot empties`;
+  }
+  if (mount?.type.includes("overlay") === true) {
+    return `a container's own files (${mount.type}), which end with the container`;
+  }
+  const temporary = TEMPORARY.exec(path)?.[0];
+  return temporary === undefined ? null : `${temporary}, which the system cleans`;
+}

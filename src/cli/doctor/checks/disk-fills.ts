@@ -1,0 +1,78 @@
+/** Finds disks that are full or will be: purging is off, the tree grows, or no snapshot fits. */
+import type { FolderReport } from "../../../server/index.ts";
+import { formatBytes, formatDuration } from "../../output/units.ts";
+import { error, gap, given, optional, subjectsOf, warning } from "../check.ts";
+import type { Check, Outcome } from "../check.ts";
+import { Missing } from "../facts.ts";
+import type { Settings, Subject } from "../facts.ts";
+import { textOf } from "../settings.ts";
+
+const DAY_MS = 86_400_000;
+const NOTICE_DAYS = 30;
+/** A disk is nearly full below both of these. */
+const FREE_SHARE_MIN = 0.1;
+const FREE_BYTES_MIN = 5e9;
+const MORE_SPACE = "Make the volume larger, or remove other files from it";
+
+export const diskFills: Check = {
+  name: "disk-fills",
+  good: "old files are purged, and the disks have room",
+  run: (facts) =>
+    subjectsOf(facts).flatMap((subject) => [
+      ...given(subject, subject.settings, (settings) => judgePurge(subject, settings)),
+      ...given(subject, subject.host, ({ folders }) =>
+        folders.flatMap((folder) => judgeSpace(subject, folder)),
+      ),
+    ]),
+};
+
+function purges(settings: Settings): boolean {
+  return Number(textOf(settings, "autopurge.purgeInterval")) > 0;
+}
+
+function judgePurge(subject: Subject, settings: Settings): Outcome[] {
+  if (purges(settings)) return [];
+  const forecasts = (optional(subject.host)?.folders ?? []).flatMap(
+    (folder) => forecast(folder, folder.history.writtenBytesPerDay, 10 * 365) ?? [],
+  );
+  const effect = [...new Set(forecasts)].join("; ") || "snapshots and logs pile up";
+  const cure = "Set autopurge.purgeInterval=1, and restart the server";
+  return [error(subject, `Purging is off (autopurge.purgeInterval=0): ${effect}`, cure)];
+}
+
+function judgeSpace(subject: Subject, folder: FolderReport): Outcome[] {
+  const { space, history } = folder;
+  if (space === null) {
+    return [gap(subject, new Missing(`${diskOf(folder)} reports no size`, "look at it with df"))];
+  }
+  const settings = optional(subject.settings);
+  const free = `${diskOf(folder)} has ${formatBytes(space.freeBytes)} free`;
+  const stepBytes = settings ? Number(textOf(settings, "preAllocSize")) * 1024 : 0;
+  const neededBytes = history.snapshotBytes + stepBytes;
+  if (space.freeBytes < neededBytes) {
+    const need = `the next snapshot and log need ${formatBytes(neededBytes)}`;
+    return [error(subject, `The disk at ${free}, but ${need}`, MORE_SPACE)];
+  }
+  if (space.freeBytes < Math.min(FREE_BYTES_MIN, space.totalBytes * FREE_SHARE_MIN)) {
+    const problem = `The disk at ${free}, of ${formatBytes(space.totalBytes)}`;
+    return [warning(subject, problem, MORE_SPACE)];
+  }
+  if (settings === undefined || !purges(settings)) return [];
+  // One more snapshot is written before the oldest one is removed.
+  const copies = Math.max(3, Number(textOf(settings, "autopurge.snapRetainCount"))) + 1;
+  const full = forecast(folder, (history.snapshotGrowthBytesPerDay ?? 0) * copies, NOTICE_DAYS);
+  const cure = "Remove the nodes that pile up, or make the volume larger";
+  return full === null ? [] : [warning(subject, `The snapshots grow: ${full}`, cure)];
+}
+
+function forecast(folder: FolderReport, bytesPerDay: number | null, daysMax: number) {
+  if (folder.space === null || bytesPerDay === null || bytesPerDay <= 0) return null;
+  const days = folder.space.freeBytes / bytesPerDay;
+  if (days > daysMax) return null;
+  const rate = `${formatBytes(bytesPerDay)} a day`;
+  return `at ${rate}, the disk at ${diskOf(folder)} is full in ${formatDuration(days * DAY_MS)}`;
+}
+
+function diskOf({ mount, path }: FolderReport): string {
+  return mount?.point ?? path;
+}

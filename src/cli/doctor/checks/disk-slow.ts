@@ -1,0 +1,57 @@
+/** Finds disks whose syncs are slow. Every write waits for the syncs of a majority. */
+import { formatDuration } from "../../output/units.ts";
+import { error, gap, given, optional, subjectsOf, warning } from "../check.ts";
+import type { Check, Outcome } from "../check.ts";
+import { Missing } from "../facts.ts";
+import type { Subject, Syncs } from "../facts.ts";
+
+const WARNING_MS = 20;
+const ERROR_MS = 500;
+/** ZooKeeper's default of `fsync.warningthresholdms`. */
+const STALL_MS = 1000;
+/** The syncs that a mean needs, and those that a 99th percentile needs. */
+const MEAN_COUNT_MIN = 5;
+const P99_COUNT_MIN = 100;
+
+const TOO_FEW = new Missing(
+  "the server has hardly written yet",
+  "run 'ensemble doctor zoo.cfg' on its machine, which tests the disk",
+);
+
+export const diskSlow: Check = {
+  name: "disk-slow",
+  good: `syncs of the log take at most ${WARNING_MS} ms`,
+  run: (facts) => {
+    const all = subjectsOf(facts);
+    return all.flatMap((one) => given(one, one.syncs, (syncs) => judge(one, syncs, all)));
+  },
+};
+
+function judge(subject: Subject, syncs: Syncs, all: readonly Subject[]): Outcome[] {
+  const { what, ms } = typicalOf(syncs);
+  const isStalled = syncs.maxMs > STALL_MS && (syncs.p99Ms === null || syncs.count < P99_COUNT_MIN);
+  if (syncs.count < MEAN_COUNT_MIN && !isStalled) return [gap(subject, TOO_FEW)];
+  const cure = `Put dataLogDir on an SSD that nothing else writes to${describeSharing(subject)}`;
+  if (ms <= WARNING_MS) {
+    const problem = `The slowest sync of the log took ${formatDuration(syncs.maxMs)}`;
+    return isStalled ? [warning(subject, problem, cure)] : [];
+  }
+  const others = all.flatMap((other) => optional(other.syncs) ?? []);
+  const bestMs = Math.min(
+    ...others.filter(({ count }) => count >= MEAN_COUNT_MIN).map((each) => typicalOf(each).ms),
+  );
+  const beside = bestMs * 2 < ms ? ` (${formatDuration(bestMs)} on the fastest server)` : "";
+  const report = ms > ERROR_MS ? error : warning;
+  return [report(subject, `${what} takes ${formatDuration(ms)}${beside}`, cure)];
+}
+
+function typicalOf({ count, meanMs, p99Ms }: Syncs): { what: string; ms: number } {
+  return p99Ms !== null && count >= P99_COUNT_MIN
+    ? { what: "One sync of the log in a hundred", ms: p99Ms }
+    : { what: "The average sync of the log", ms: meanMs };
+}
+
+function describeSharing({ host }: Subject): string {
+  const isShared = optional(host)?.folders.at(-1)?.mount?.point === "/";
+  return isShared ? ". Now the log shares its disk with the system" : "";
+}

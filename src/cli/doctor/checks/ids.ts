@@ -1,0 +1,55 @@
+/** Finds a `myid` that is missing, used twice, not in the list, or copied from another machine. */
+import { isLoopback } from "../addresses.ts";
+import { error, gap, given, optional } from "../check.ts";
+import type { Check, Outcome } from "../check.ts";
+import { Missing } from "../facts.ts";
+import type { FileFacts, ServerFacts, Subject } from "../facts.ts";
+import { formatIds } from "../settings.ts";
+
+const CURE = "Write the N of this machine's server.N line into the file myid in dataDir";
+const NO_ID = new Missing("the server does not report its id", "allow the four-letter word 'conf'");
+
+export const ids: Check = {
+  name: "ids",
+  good: "each server has an id of its own, which is in the list",
+  run: ({ file, servers }) => [
+    ...(file === null ? [] : judgeFile(file)),
+    ...servers.flatMap(judge),
+    ...findTwins(servers),
+  ],
+};
+
+function judgeFile(file: FileFacts): Outcome[] {
+  return file.idProblem === null ? judge(file) : [error(file, file.idProblem, CURE)];
+}
+
+function judge(subject: Subject): Outcome[] {
+  const { id } = subject;
+  return given(subject, subject.members, (members) => {
+    if (members === null) return [];
+    if (id === null) return [gap(subject, NO_ID)];
+    if (members.servers.has(BigInt(id))) return judgeMachine(subject, id);
+    const listed = formatIds([...members.servers.keys()].map(Number));
+    const cure = `${CURE}. If the server was removed, stop it`;
+    return [error(subject, `Its id is ${id}, but its list has only ${listed}`, cure)];
+  });
+}
+
+function judgeMachine(subject: Subject, id: number): Outcome[] {
+  const host = optional(subject.host);
+  if (host === undefined) return [];
+  const isHere = (address: string): boolean =>
+    !isLoopback(address) && host.addresses.includes(address);
+  const here = host.peers.filter(({ addresses }) => addresses.some(isHere)).map((peer) => peer.id);
+  if (here.length === 0 || here.includes(id)) return [];
+  const problem = `myid is ${id}, but this machine has the address of ${formatIds(here)}`;
+  return [error(subject, problem, CURE)];
+}
+
+function findTwins(servers: readonly ServerFacts[]): Outcome[] {
+  const running = servers.filter(({ state, isForeign }) => state.kind === "answers" && !isForeign);
+  return [...Map.groupBy(running, ({ id }) => id)].flatMap(([id, twins]) => {
+    if (id === null || twins.length < 2) return [];
+    return error(twins, `These servers have the same id, ${id}`, `${CURE}, and restart it`);
+  });
+}

@@ -1,0 +1,59 @@
+/** Finds servers that monitoring cannot watch: words that are refused, or metrics out of reach. */
+import { parseFourLetterWords } from "../../../config/index.ts";
+import { isLoopback } from "../addresses.ts";
+import { given, warning } from "../check.ts";
+import type { Check, Outcome } from "../check.ts";
+import type { ServerFacts, Settings, Subject } from "../facts.ts";
+import { isTrial, metricsEndpointOf, textOf } from "../settings.ts";
+
+/** The words that health checks and collectors of metrics send. */
+export const MONITORING_WORDS: readonly string[] = ["ruok", "mntr"];
+
+export const monitoring: Check = {
+  name: "monitoring",
+  good: "health checks and collectors of metrics get their answers",
+  run: ({ file, servers }) => [
+    ...(file === null ? [] : judgeFile(file)),
+    ...servers.flatMap(judgeServer),
+  ],
+};
+
+function judgeFile(file: Subject): Outcome[] {
+  return given(file, file.settings, (settings) => {
+    const words = parseFourLetterWords(settings.texts.get("4lw.commands.whitelist") ?? null, false);
+    const refused = MONITORING_WORDS.filter((word) => !words.has(word));
+    return [...judgeWords(file, refused), ...judgeMetrics(file, settings, null)];
+  });
+}
+
+function judgeServer(server: ServerFacts): Outcome[] {
+  return [
+    ...given(server, server.refusedWords, (refused) => judgeWords(server, refused)),
+    ...given(server, server.settings, (settings) =>
+      judgeMetrics(server, settings, server.closedMetricsPort),
+    ),
+  ];
+}
+
+function judgeWords(subject: Subject, refused: readonly string[]): Outcome[] {
+  if (refused.length === 0) return [];
+  const list = refused.join(", ");
+  const problem = `Health checks and collectors get no answer to ${list}`;
+  return [warning(subject, problem, `Add ${list} to 4lw.commands.whitelist`)];
+}
+
+function judgeMetrics(subject: Subject, settings: Settings, closedPort: number | null): Outcome[] {
+  if (textOf(settings, "metricsProvider.className").endsWith("NullMetricsProvider")) {
+    const cure = "Remove metricsProvider.className, or name the PrometheusMetricsProvider";
+    return [warning(subject, "Metrics are off (NullMetricsProvider)", cure)];
+  }
+  const endpoint = metricsEndpointOf(settings);
+  if (endpoint === null) return [];
+  if (isLoopback(endpoint.host) && !isTrial(subject)) {
+    const problem = `Metrics are served at ${endpoint.host} only: other machines cannot read them`;
+    return [warning(subject, problem, "Set metricsProvider.httpHost=0.0.0.0")];
+  }
+  if (closedPort === null) return [];
+  const problem = `The port for Prometheus, ${closedPort}, accepts no connection from here`;
+  return [warning(subject, problem, "Check that the firewall lets Prometheus through")];
+}

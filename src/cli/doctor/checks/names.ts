@@ -1,0 +1,65 @@
+/** Finds names of members that a server cannot resolve, or resolves to the wrong address. */
+import { isIP } from "node:net";
+import { WILDCARD_HOSTS } from "../../../config/index.ts";
+import type { HostReport, PeerReport } from "../../../server/index.ts";
+import { isLoopback, isOwnAddress } from "../addresses.ts";
+import { error, given, optional, subjectsOf, warning } from "../check.ts";
+import type { Check, Outcome } from "../check.ts";
+import type { Subject } from "../facts.ts";
+import { isOn } from "../settings.ts";
+
+export const names: Check = {
+  name: "names",
+  good: "every server resolves the names of all members alike",
+  run: (facts) => {
+    const all = subjectsOf(facts);
+    return all.flatMap((subject) => {
+      if (subject.members === null) return [];
+      return given(subject, subject.host, (host) =>
+        host.peers
+          .filter((peer) => !WILDCARD_HOSTS.includes(peer.host))
+          .flatMap((peer) => judge(subject, host, peer) ?? compare(subject, peer, all)),
+      );
+    });
+  },
+};
+
+function judge(subject: Subject, host: HostReport, peer: PeerReport): Outcome[] | null {
+  const line = `server.${peer.id}`;
+  if (peer.addresses.length === 0) {
+    const cure = `Correct ${line}, or add the name to the DNS or to /etc/hosts`;
+    return [error(subject, `Cannot resolve '${peer.host}' of ${line}`, cure)];
+  }
+  const isOwn = peer.id === subject.id;
+  const settings = optional(subject.settings);
+  if (isOwn && settings !== undefined && isOn(settings, "quorumListenOnAllIPs")) return null;
+  const found = `${line} is ${describe(peer)}`;
+  const isRemote = ({ host: name, addresses }: PeerReport): boolean =>
+    !WILDCARD_HOSTS.includes(name) && addresses.some((one) => !isOwnAddress(one, host.addresses));
+  if (peer.addresses.every(isLoopback) && host.peers.some(isRemote)) {
+    const effect = isOwn ? "the other machines cannot connect to it" : "that is this machine";
+    const cure = `Use the machine's network address, in /etc/hosts or in ${line}`;
+    return [error(subject, `${found}: ${effect}`, cure)];
+  }
+  if (isOwn && !peer.addresses.some((address) => isOwnAddress(address, host.addresses))) {
+    const cure = "Correct the address, or myid. Behind NAT, set quorumListenOnAllIPs=true";
+    return [error(subject, `Its own ${found}, which this machine does not have`, cure)];
+  }
+  return null;
+}
+
+/** Compares an address with the one that its member has for the same name. */
+function compare(subject: Subject, peer: PeerReport, all: readonly Subject[]): Outcome[] {
+  const owner = optional(all.findLast(({ id }) => id === peer.id)?.host);
+  const own = owner?.peers.find(({ id, host }) => id === peer.id && host === peer.host);
+  const right = own?.addresses.filter((one) => !isLoopback(one) && owner?.addresses.includes(one));
+  if (right === undefined || right.length === 0) return [];
+  if (peer.addresses.some((one) => right.includes(one) || owner?.addresses.includes(one)))
+    return [];
+  const problem = `server.${peer.id} is ${describe(peer)} here, but has ${right.join(", ")}`;
+  return [warning(subject, problem, "Remove the old address from /etc/hosts or from the DNS")];
+}
+
+function describe({ host, addresses }: PeerReport): string {
+  return isIP(host) === 0 ? `'${host}' = ${addresses.join(", ")}` : host;
+}

@@ -1,0 +1,87 @@
+/** Finds ports between servers that are closed, and ports that other programs have or may take. */
+import type { HostReport, PeerReport } from "../../../server/index.ts";
+import { error, gap, given, optional, subjectsOf, warning } from "../check.ts";
+import type { Check, Outcome } from "../check.ts";
+import { Missing } from "../facts.ts";
+import type { Facts, Subject } from "../facts.ts";
+import { clientPortsOf, metricsEndpointOf, ownLineOf } from "../settings.ts";
+
+const NO_RANGE = new Missing(
+  "only Linux reports its ports for outgoing connections",
+  "keep the server's ports below 32768",
+);
+const PEER_DOWN = new Missing(
+  "some members refuse connections, and may not run",
+  "run the doctor again when all of them run",
+);
+
+export const ports: Check = {
+  name: "ports",
+  good: "the servers reach each other, and their ports are safe from other programs",
+  run: (facts) => [
+    ...judgeTaken(facts),
+    ...subjectsOf(facts).flatMap((subject) =>
+      given(subject, subject.host, (host) => [
+        ...host.peers.flatMap((peer) => judgePeer(subject, peer, facts)),
+        ...judgeOwn(subject, host),
+      ]),
+    ),
+  ],
+};
+
+function judgeTaken({ file }: Facts): Outcome[] {
+  if (file === null) return [];
+  const cure = "Stop that program, or choose another port";
+  return file.takenPorts.map((port) => error(file, `Another program listens on ${port}`, cure));
+}
+
+function judgePeer(subject: Subject, peer: PeerReport, { servers }: Facts): Outcome[] {
+  const target = servers.find(({ id }) => id === peer.id)?.state;
+  const isUp = target?.kind === "answers";
+  // A ZooKeeper server opens its quorum port only while it leads.
+  const hasQuorumPort = isUp && (target.isEnsemble || target.mode === "leader");
+  const closed = peer.ports.filter(({ kind, state }) =>
+    state === "refused" ? (kind === "quorum" ? hasQuorumPort : isUp) : state === "unreachable",
+  );
+  const isRefused = peer.ports.some(({ kind, state }) => kind === "election" && state !== "open");
+  if (closed.length === 0 || target?.kind === "silent") {
+    return isRefused ? [gap(subject, PEER_DOWN)] : [];
+  }
+  const list = closed.map(({ kind, port }) => `${kind} port ${port}`).join(" and ");
+  const problem = `Cannot connect to the ${list} of server ${peer.id} at ${peer.host}`;
+  const cure = "Open both ports in both directions, in every firewall between the servers";
+  if (!isUp) return [warning(subject, problem, `Check that the machine runs. ${cure}`)];
+  const listens = `Check that server ${peer.id} listens at this address`;
+  return [error(subject, `${problem}, though that server runs`, `${cure}. ${listens}`)];
+}
+
+function judgeOwn(subject: Subject, { outgoingPorts }: HostReport): Outcome[] {
+  const own = ownPortsOf(subject);
+  const twice = own.filter((port, index) => own.indexOf(port) < index);
+  const outcomes: Outcome[] = twice.map((port) =>
+    error(subject, `Port ${port} is used for two purposes`, "Give each purpose its own port"),
+  );
+  if (outgoingPorts === null) return [...outcomes, gap(subject, NO_RANGE)];
+  const isIn = (port: number, { first, last }: { first: number; last: number }): boolean =>
+    port >= first && port <= last;
+  const exposed = [...new Set(own)].filter(
+    (port) => isIn(port, outgoingPorts) && !outgoingPorts.reserved.some((one) => isIn(port, one)),
+  );
+  if (exposed.length === 0) return outcomes;
+  const range = `ip_local_port_range (${outgoingPorts.first} to ${outgoingPorts.last})`;
+  const problem = `Any outgoing connection may take port ${exposed.join(", ")}: it is in ${range}`;
+  const cure = "Use ports outside the range, or add them to net.ipv4.ip_local_reserved_ports";
+  return [...outcomes, warning(subject, problem, cure)];
+}
+
+function ownPortsOf(subject: Subject): number[] {
+  const settings = optional(subject.settings);
+  const line = ownLineOf(subject)?.addresses[0];
+  const all = [
+    ...(settings ? clientPortsOf(subject, settings).map(({ port }) => port) : []),
+    line?.quorumPort,
+    line?.electionPort,
+    settings && metricsEndpointOf(settings)?.port,
+  ];
+  return all.filter((port): port is number => port !== undefined && port > 0);
+}

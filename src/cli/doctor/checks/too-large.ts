@@ -1,0 +1,63 @@
+/** Finds limits on the size of messages that differ, and nodes that come close to them. */
+import { DEFAULT_JUTE_MAX_BYTES } from "../../../wire/index.ts";
+import { formatBytes, formatCount } from "../../output/units.ts";
+import { error, gap, given, optional, subjectsOf, warning } from "../check.ts";
+import type { Check, Outcome } from "../check.ts";
+import type { Facts, LargeNode } from "../facts.ts";
+import { textOf } from "../settings.ts";
+
+const WARNING_SHARE = 0.8;
+
+export const tooLarge: Check = {
+  name: "too-large",
+  good: "all servers have one jute.maxbuffer, and no node comes close to it",
+  run: (facts) => {
+    const limits = limitsOf(facts);
+    const limit = limits.size === 0 ? DEFAULT_JUTE_MAX_BYTES : Math.min(...limits.keys());
+    return [
+      ...compareLimits(limits),
+      ...subjectsOf(facts).flatMap((one) => given(one, one.settings, () => [])),
+      ...given([], facts.tree, ({ largest, gaps }) => [
+        ...largest.flatMap((node) => judgeNode(node, limit, limits.size > 0)),
+        ...gaps.map((missing) => gap([], missing)),
+      ]),
+    ];
+  },
+};
+
+type Limits = ReadonlyMap<number, readonly { readonly name: string }[]>;
+
+function limitsOf(facts: Facts): Limits {
+  const known = subjectsOf(facts).flatMap(({ name, settings: fact }) => {
+    const settings = optional(fact);
+    return settings ? { name, limit: Number(textOf(settings, "jute.maxbuffer")) } : [];
+  });
+  return Map.groupBy(known, ({ limit }) => limit);
+}
+
+function compareLimits(limits: Limits): Outcome[] {
+  const highest = Math.max(...limits.keys());
+  return [...limits].flatMap(([limit, subjects]) => {
+    if (limit === highest) return [];
+    const problem = `jute.maxbuffer is ${limit} here, but ${highest} on others`;
+    const cure = `Start all servers and clients with -Djute.maxbuffer=${highest}`;
+    return error(subjects, `${problem}: a large write can drop this server from the quorum`, cure);
+  });
+}
+
+function judgeNode(node: LargeNode, limit: number, isLimitKnown: boolean): Outcome[] {
+  const { path, kind, bytes, children } = node;
+  if (bytes <= limit * WARNING_SHARE) return [];
+  const what =
+    kind === "data"
+      ? `The data of ${path}`
+      : `The list of ${formatCount(children)} children of ${path}`;
+  const name = isLimitKnown ? "jute.maxbuffer" : "the default jute.maxbuffer";
+  const share = `${Math.floor((bytes / limit) * 100)} % of ${name}`;
+  const problem = `${what} has ${formatBytes(bytes)}, ${share}. Above it, clients are disconnected`;
+  const cure =
+    kind === "data"
+      ? "Split the data, or raise jute.maxbuffer on all servers and clients"
+      : "Remove old children or spread them over subfolders, or raise the clients' jute.maxbuffer";
+  return [(bytes > limit && isLimitKnown ? error : warning)([], problem, cure)];
+}

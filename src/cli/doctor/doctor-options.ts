@@ -1,0 +1,39 @@
+/** The options that `ensemble doctor` and `kubectl ensemble doctor` share. */
+import { InvalidArgumentError } from "commander";
+import type { Command } from "commander";
+import { nearestName } from "../../base/index.ts";
+import { addOutputOptions } from "../output/output.ts";
+import type { OutputFlags } from "../output/output.ts";
+import { CHECK_NAMES } from "./check-names.ts";
+
+export interface DoctorFlags extends OutputFlags {
+  readonly verbose?: boolean;
+  readonly strict?: boolean;
+  readonly only?: readonly string[];
+  readonly skip?: readonly string[];
+  readonly maxNodes: string;
+}
+
+export function addDoctorOptions(command: Command): Command {
+  command
+    .option("-v, --verbose", "also list the checks that have passed")
+    .option("--strict", "exit with 1 for warnings too")
+    .option("--only <checks>", `run only these, of: ${CHECK_NAMES.join(", ")}`, addChecks)
+    .option("--skip <checks>", "leave these checks out", addChecks)
+    .option("--max-nodes <count>", "the most nodes that too-large visits", "20000");
+  return addOutputOptions(command);
+}
+
+/** Returns the names of the checks to run. */
+export function chosenChecks({ only = CHECK_NAMES, skip = [] }: DoctorFlags): string[] {
+  return only.filter((name) => !skip.includes(name));
+}
+
+function addChecks(text: string, before: readonly string[] = []): string[] {
+  const names = text.split(",").map((name) => name.trim());
+  const wrong = names.find((name) => !CHECK_NAMES.includes(name));
+  if (wrong === undefined) return [...before, ...names];
+  const meant = nearestName(wrong, CHECK_NAMES);
+  const hint = meant === null ? `expected ${CHECK_NAMES.join(", ")}` : `did you mean '${meant}'?`;
+  throw new InvalidArgumentError(`There is no check '${wrong}': ${hint}`);
+}

@@ -1,0 +1,125 @@
+/**
+ * Asks a server's admin port for what words do not tell: its settings, its machine and its process.
+ * An Ensemble server has one command for all of it. ZooKeeper tells its settings and its heap.
+ */
+import { ConfigError, surveySettings } from "../../../config/index.ts";
+import type { QuorumConfig } from "../../../wire/index.ts";
+import { askAdmin } from "../../members/ask-admin.ts";
+import type { AdminAddress, Failure } from "../../members/member.ts";
+import { parseMembership } from "../../members/parse-words.ts";
+import { Missing } from "../facts.ts";
+import type { ClockOffset, Known, ServerFacts, Settings } from "../facts.ts";
+import type { GatherOptions, Target } from "./gather-options.ts";
+import { readHostAnswer } from "./host-answer.ts";
+import { NOT_SERVING, textsOf } from "./questions.ts";
+
+export interface Inside extends Pick<ServerFacts, "settings" | "host" | "clockJumpMs"> {
+  /** The admin port, once it is known to be this server's. */
+  readonly admin: Known<AdminAddress>;
+  readonly id?: number;
+  readonly members?: QuorumConfig | null;
+  readonly clock?: ClockOffset;
+  readonly process?: {
+    readonly residentBytes: number;
+    readonly heapLimitBytes: number;
+    readonly pauseMs: number;
+    readonly syncP99Ms: number | null;
+  };
+}
+
+const ON_ITS_MACHINE = "run 'ensemble doctor zoo.cfg' on its machine";
+/** The server looks names up and tries ports before it answers. */
+const PROBES_MS_MAX = 5000;
+
+const OTHER_SERVER = new Missing(
+  "another server answers at its admin port",
+  "give --admin-port a port for each server of --server",
+);
+const NO_MACHINE = new Missing("ZooKeeper does not describe its machine", ON_ITS_MACHINE);
+const NO_JUMPS = new Missing(
+  "ZooKeeper does not notice jumps of its clock",
+  "look for steps in the log of the NTP client",
+);
+
+export async function askEnsembleInside(
+  admin: AdminAddress | null,
+  id: number | null,
+  { access, clock }: GatherOptions,
+): Promise<Inside> {
+  const without = (missing: Missing): Inside => {
+    return { admin: missing, settings: missing, host: missing, clockJumpMs: missing };
+  };
+  if (admin === null) {
+    return without(new Missing("the server has no admin port", "set admin.enableServer=true"));
+  }
+  const sentMs = clock.wallMs();
+  const body = await askAdmin(admin, "host", { timeoutMs: access.timeoutMs + PROBES_MS_MAX });
+  const receivedMs = clock.wallMs();
+  if (!body.ok) return without(unreachable(body));
+  const answer = readHostAnswer(body.value);
+  if (answer === null) return without(new Missing("its answer has another form", ON_ITS_MACHINE));
+  if (id !== null && answer.serverId !== id) return without(OTHER_SERVER);
+  const texts = new Map(answer.settings.map(({ key, value }) => [key, value]));
+  return {
+    admin,
+    ...(answer.members !== null && { id: answer.serverId }),
+    members: answer.members === null ? null : parseMembership(answer.members),
+    settings: { texts, warnings: answer.warnings },
+    host: answer.host,
+    clock: { minMs: answer.answeredAtMs - receivedMs, maxMs: answer.askedAtMs - sentMs },
+    clockJumpMs: answer.process.clockJumpMs,
+    process: answer.process,
+  };
+}
+
+export async function askZooKeeperInside(
+  { admin, address, id }: Target,
+  isServing: boolean,
+  { access }: GatherOptions,
+): Promise<Inside> {
+  const unknown = { host: NO_MACHINE, clockJumpMs: NO_JUMPS };
+  const without = (missing: Missing): Inside => ({ ...unknown, admin: missing, settings: missing });
+  if (admin === undefined) {
+    const remedy = `give the port with --admin-port (usually 8080), or ${ON_ITS_MACHINE}`;
+    return without(new Missing("ZooKeeper tells its settings only at its admin port", remedy));
+  }
+  const own = await askAdmin(admin, "configuration", access);
+  if (!own.ok && own.code !== "notServing") return without(unreachable(own));
+  const [key, expected] = id === null ? ["client_port", address?.port] : ["server_id", id];
+  if (own.ok ? own.value[key] !== expected : isServing) return without(OTHER_SERVER);
+  const all = await askAdmin(admin, "system_properties", access);
+  if (!all.ok) return without(unreachable(all));
+  const properties = textsOf(all.value);
+  if (!own.ok) return { ...without(NOT_SERVING), admin, ...membersAmong(properties) };
+  const file = await askAdmin(admin, "initial_configuration", access);
+  const text = file.ok ? file.value["initial_configuration"] : undefined;
+  return { ...unknown, admin, settings: readSettings(text, properties) };
+}
+
+function readSettings(text: unknown, properties: ReadonlyMap<string, string>): Known<Settings> {
+  try {
+    if (typeof text === "string") {
+      const { settings, warnings } = surveySettings(text, properties);
+      return { texts: settings, warnings };
+    }
+  } catch (error) {
+    if (!(error instanceof ConfigError)) throw error;
+  }
+  return new Missing("ZooKeeper tells its file only since 3.6", ON_ITS_MACHINE);
+}
+
+/** ZooKeeper makes system properties of the lines of members, and tells them without a quorum. */
+function membersAmong(properties: ReadonlyMap<string, string>): Pick<Inside, "members"> {
+  const lines = [...properties].flatMap(([name, value]) => {
+    const key = /^zookeeper\.((?:server|group|weight)\.\d+)$/u.exec(name)?.[1];
+    return key === undefined ? [] : `${key}=${value}`;
+  });
+  const members = parseMembership(lines.join("\n"));
+  return members === null ? {} : { members };
+}
+
+function unreachable({ code, message }: Failure): Missing {
+  const why = code === "connectionRefused" ? "connection refused" : message;
+  const remedy = `open admin.serverAddress and the firewall to this machine, or ${ON_ITS_MACHINE}`;
+  return new Missing(`its admin port gives no answer (${why})`, remedy);
+}

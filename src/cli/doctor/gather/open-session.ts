@@ -1,0 +1,35 @@
+/** Lends a short session with one server. */
+import { ZkError, connect, fixedSession, formatServer } from "../../../client/index.ts";
+import type { EnsembleClient, ServerAddress } from "../../../client/index.ts";
+import { Missing } from "../facts.ts";
+import type { Known } from "../facts.ts";
+import type { GatherOptions } from "./gather-options.ts";
+
+/** Longer than the longest listing that the walk fetches. */
+const REPLY_BYTES_MAX = 256 * 1024 * 1024;
+
+export async function withSession<Fact>(
+  address: ServerAddress,
+  { timeoutMs, tls, ...logins }: GatherOptions["access"],
+  use: (client: EnsembleClient) => Promise<Known<Fact>>,
+): Promise<Known<Fact>> {
+  try {
+    const client = await connect(formatServer(address), {
+      ...fixedSession,
+      ...logins,
+      ...(tls !== undefined && { tls }),
+      readOnly: true,
+      firstConnectTimeoutMs: timeoutMs,
+      replyBytesMax: REPLY_BYTES_MAX,
+    });
+    try {
+      return await use(client);
+    } finally {
+      await client.close();
+    }
+  } catch (error) {
+    if (!(error instanceof ZkError)) throw error;
+    const remedy = "give the options for TLS and logins that the ensemble's clients use";
+    return new Missing(`a session failed: ${error.message}`, remedy);
+  }
+}

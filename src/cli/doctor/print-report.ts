@@ -1,0 +1,79 @@
+/** Prints a report for people: the service first, then errors, warnings, and what is not known. */
+import type { Paint } from "../output/output.ts";
+import { escapeForTerminal } from "../output/terminal-text.ts";
+import type { Finding } from "./check.ts";
+import type { CheckResult, Report } from "./judge.ts";
+
+const INDENT = "    ";
+
+export function printReport(report: Report, paint: Paint, isVerbose = false): string[] {
+  const { checks } = report;
+  const rank = ({ result, finding }: { result: CheckResult; finding: Finding }): number =>
+    result.check === "service" ? 0 : finding.kind === "error" ? 1 : 2;
+  const findings = checks
+    .flatMap((result) => result.findings.map((finding) => ({ result, finding })))
+    .sort((left, right) => rank(left) - rank(right));
+  return [
+    ...findings.flatMap(({ result, finding }) => printFinding(result, finding, paint)),
+    ...printGaps(checks, paint),
+    ...printPassed(checks, paint, isVerbose),
+    summarise(report, paint),
+  ];
+}
+
+function printFinding({ check, docs }: CheckResult, finding: Finding, paint: Paint): string[] {
+  const { kind, servers, problem, cure } = finding;
+  const mark = kind === "error" ? paint("bad", "✗ error") : paint("warning", "! warning");
+  return [
+    `${mark}  ${paint("strong", check)}  ${safe(servers.join(", ")) || "the ensemble"}`,
+    `${INDENT}${safe(problem)}.`,
+    `${INDENT}Cure: ${safe(cure)}. ${paint("weak", `→ ${docs}`)}`,
+  ];
+}
+
+/** One cause often stops several checks, so the causes order these lines. */
+function printGaps(checks: readonly CheckResult[], paint: Paint): string[] {
+  const gaps = checks.flatMap(({ check, notChecked }) =>
+    notChecked.map((gap) => ({ ...gap, check })),
+  );
+  const causes = Map.groupBy(gaps, ({ reason, servers }) => [reason, ...servers].join("\n"));
+  return [...causes.values()].flatMap((group) => {
+    const { servers, reason, remedy } = group[0]!;
+    const where = servers.length === 0 ? "" : `${servers.join(", ")}: `;
+    return [
+      `${paint("weak", "- not checked")}  ${group.map(({ check }) => check).join(", ")}`,
+      `${INDENT}${safe(where + reason)}.`,
+      `${INDENT}To check: ${safe(remedy)}.`,
+    ];
+  });
+}
+
+function printPassed(checks: readonly CheckResult[], paint: Paint, isVerbose: boolean): string[] {
+  if (!isVerbose) return [];
+  return checks.flatMap(({ check, status, passed }) => {
+    if (status === "skipped") return `${paint("weak", "- skipped")}  ${check}`;
+    if (passed === undefined) return [];
+    return `${paint("good", "✓ passed")}  ${paint("strong", check)}  ${passed}`;
+  });
+}
+
+function summarise({ state, errors, warnings, examined, checks }: Report, paint: Paint): string {
+  const count = (wanted: CheckResult["status"]): number =>
+    checks.filter(({ check, status }) => status === wanted && check !== "service").length;
+  const plural = (number: number, noun: string): string =>
+    `${number} ${noun}${number === 1 ? "" : "s"}`;
+  const found = `${plural(errors, "error")}, ${plural(warnings, "warning")}`;
+  const rest = [
+    `${plural(count("passed"), "check")} passed`,
+    ...(count("notChecked") > 0 ? [`${count("notChecked")} not or only partly checked`] : []),
+    ...(count("skipped") > 0 ? [`${count("skipped")} skipped`] : []),
+  ];
+  const tone = ({ down: "bad", error: "bad", warning: "warning", ok: "good" } as const)[state];
+  const verdict = paint(tone, state === "down" ? `DOWN: ${found}` : found);
+  return `${verdict}; ${rest.join(", ")} (${safe(examined.join(", "))})`;
+}
+
+/** Servers and files choose parts of these texts. */
+function safe(text: string): string {
+  return escapeForTerminal(Buffer.from(text)).replaceAll("\n", "\\n");
+}
