@@ -120,7 +120,8 @@ export async function startServer(options: StartServerOptions): Promise<RunningS
   });
   // The admin server starts before the disk is read, so that it can answer probes meanwhile.
   if (config.admin.isEnabled) await admin.listen();
-  const words = new FourLetterWordService(facts, traceMask, logger);
+  facts.adminPort = admin.port;
+  const words = new FourLetterWordService(facts, traceMask, readiness, logger);
   try {
     const { lookup } = new KnownAddresses(options.lookup);
     const { quorumSasl } = config;

@@ -20,6 +20,7 @@ import { RateLimitedLog, RequestLimits } from "./limits/index.ts";
 import { ServerMetrics } from "./metrics/index.ts";
 import { ConnectionStatistics } from "./metrics/statistics.ts";
 import { SessionIds } from "./sessions/session-ids.ts";
+import { Traffic } from "./traffic/index.ts";
 
 export interface TreeServerOptions {
   readonly tree: DataTree;
@@ -39,6 +40,7 @@ export class TreeServer implements ClientGate {
   readonly statistics = new ConnectionStatistics();
   readonly limits: RequestLimits;
   readonly accounts: Accounts;
+  readonly traffic: Traffic;
   readonly clickHouse = false;
   readonly metrics: ServerMetrics;
   readonly authenticator: ClientAuthenticator;
@@ -61,6 +63,7 @@ export class TreeServer implements ClientGate {
     this.reads = new ReadService(tree, this.#watches, { skipAcl: false });
     this.lastZxid = tree.lastProcessedZxid;
     this.accounts = new Accounts(live, clock, this.#complaints);
+    this.traffic = new Traffic(clock);
     this.limits = new RequestLimits(requestLimits, live);
     this.metrics = new ServerMetrics(clock.monotonicMs());
     this.authenticator = new ClientAuthenticator(auth, logger);

@@ -103,6 +103,18 @@ describe("The admin server", () => {
     expect(monitor).toMatchObject({ connection_request_count: 0, cnt_updatelatency: 0 });
   });
 
+  test("has a page for people, on which no link resets anything", async () => {
+    const page = (await askAdmin(port, "/")).body.toString();
+    expect(page).toContain("It serves as standalone.");
+    expect(page).toContain('<a href="/commands/monitor">');
+    expect(page).not.toMatch(/href="[^"]*(?:reset|snapshot")(?<!last_snapshot")/u);
+    expect(page).toContain('<form method="post" action="/commands/stat_reset">');
+    await client.exists("/");
+    await askAdmin(port, "/commands/stat_reset", { method: "POST" });
+    const monitor = await askAdminJson(port, "/commands/monitor");
+    expect(monitor).toMatchObject({ cnt_readlatency: 0, ensemble_admin_port: port });
+  });
+
   test("does not show secrets of the configuration", async () => {
     for (const command of ["icfg", "sysp"]) {
       const { body } = await askAdmin(port, `/commands/${command}`);
@@ -112,7 +124,7 @@ describe("The admin server", () => {
   });
 
   test("keeps serving after malformed requests", async () => {
-    expect(await statusOf("/")).toBe(404);
+    expect(await statusOf("/nosuch")).toBe(404);
     expect(await statusOf("/commands/%")).toBe(400);
     expect(await statusOf("/commands/__proto__")).toBe(200);
     expect(await statusOf(`/commands/${"x".repeat(4000)}`)).toBe(200);

@@ -49,6 +49,10 @@ export class Meter implements WatchAllowance, Waiter {
     this.#connection = connection;
   }
 
+  get watchCount(): number {
+    return this.#watches;
+  }
+
   /** Charges a request's frame, or returns false: then it must be offered again at `endDelay`. */
   admit(buffer: Buffer, offset: number, end: number): boolean {
     if (this.#ids !== this.#connection.authInfo) {

@@ -8,8 +8,10 @@ import { refuseCaller } from "./admin-access.ts";
 import type { AdminCommand, CommandResult } from "./admin-command.ts";
 import type { Method } from "./allowed-methods.ts";
 import { createHostCommands } from "./host-commands.ts";
+import { formatHomePage } from "./home-page.ts";
 import { leadershipCommands } from "./leadership-commands.ts";
 import { memberCommands } from "./member-commands.ts";
+import type { ProbeAnswer } from "./probes.ts";
 import { quorumCommands } from "./quorum-commands.ts";
 import { reportCommands } from "./report-commands.ts";
 import { safetyCommands } from "./safety-commands.ts";
@@ -18,6 +20,7 @@ import { settingsCommands } from "./settings-commands.ts";
 import { createSnapshotCommands } from "./snapshot-commands.ts";
 import { createTlsCommands } from "./tls-commands.ts";
 import type { TraceMask } from "./trace-mask.ts";
+import { trafficCommands } from "./traffic-commands.ts";
 
 /** A request for a command. */
 export interface CommandRequest {
@@ -52,6 +55,7 @@ export class AdminCommands {
       ...leadershipCommands,
       ...memberCommands,
       ...settingsCommands,
+      ...trafficCommands,
       ...createTlsCommands(),
       ...createHostCommands(facts.clock),
       ...createSnapshotCommands(facts.config.admin, facts.clock, logger),
@@ -59,6 +63,11 @@ export class AdminCommands {
     for (const command of this.#commands) {
       for (const name of command.names) this.#byName.set(name, command);
     }
+  }
+
+  /** Returns the page for people. */
+  homePage(readiness: ProbeAnswer): string {
+    return formatHomePage(this.#facts, readiness, this.#commands);
   }
 
   /** The main names of all commands, in alphabetical order. */

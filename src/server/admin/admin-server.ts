@@ -122,6 +122,9 @@ async function createApp({
     await send(response, answer);
   });
   app.use(config.commandUrl, router);
+  app.get("/", (_request, response) => {
+    response.type("html").send(commands.homePage(probes.readyz()));
+  });
   app.use((_request, response) => {
     response.status(404);
     sendJson(response, { error: `Not found; the commands are below ${config.commandUrl}` });

@@ -12,6 +12,8 @@ import type { WordOutcome } from "../clients/framed-socket.ts";
 import type { ClientSocket } from "../net/client-socket.ts";
 import { answerFourLetterWord } from "./four-letter-words.ts";
 import type { WordAnswer } from "./four-letter-words.ts";
+import type { Readiness } from "./readiness.ts";
+import { asksForDetails, formatDetails } from "./server-details.ts";
 import type { ServerFacts } from "./server-facts.ts";
 import type { TraceMask } from "./trace-mask.ts";
 
@@ -30,12 +32,14 @@ const LONG_ANSWERS_MAX = 4;
 export class FourLetterWordService {
   readonly #facts: ServerFacts;
   readonly #traceMask: TraceMask;
+  readonly #readiness: Readiness;
   readonly #logger: Logger;
   #longAnswers = 0;
 
-  constructor(facts: ServerFacts, traceMask: TraceMask, logger: Logger) {
+  constructor(facts: ServerFacts, traceMask: TraceMask, readiness: Readiness, logger: Logger) {
     this.#facts = facts;
     this.#traceMask = traceMask;
+    this.#readiness = readiness;
     this.#logger = logger;
   }
 
@@ -63,9 +67,13 @@ export class FourLetterWordService {
 
   #ask(caller: ClientConnection, word: string, rest: Buffer): WordAnswer {
     this.#logger.debug("Four-letter word", { word });
-    if (word !== "stmk") return answerFourLetterWord(word, this.#facts, this.#traceMask, caller);
-    this.#traceMask.value = rest.readBigInt64BE(0);
-    return String(this.#traceMask.value);
+    if (word === "stmk") {
+      this.#traceMask.value = rest.readBigInt64BE(0);
+      return String(this.#traceMask.value);
+    }
+    const answer = answerFourLetterWord(word, this.#facts, this.#traceMask, caller);
+    if (word !== "srvr" || typeof answer !== "string" || !asksForDetails(rest)) return answer;
+    return answer + formatDetails(this.#facts, this.#readiness.causes());
   }
 
   async #send(socket: ClientSocket, word: string, answer: WordAnswer): Promise<void> {

@@ -14,6 +14,7 @@ export function monitorValues(facts: ServerFacts): readonly MonitorValue[] {
     ["server_state", facts.mode ?? "unknown"],
     ...quorumState(facts),
   ];
+  if (facts.adminPort !== null) values.push(["ensemble_admin_port", facts.adminPort]);
   const names = new Set(values.map(([name]) => name));
   for (const [name, value, isDecimal] of facts.metrics.metricPairs()) {
     if (!names.has(name)) values.push([name, isDecimal ? new Double(value) : value]);

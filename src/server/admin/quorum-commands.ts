@@ -8,6 +8,7 @@ export const quorumCommands: readonly AdminCommand[] = [
   { names: ["leader", "lead"], run: leader },
   {
     names: ["observer_connection_stat_reset", "orst"],
+    method: "any",
     run: ({ facts }) => {
       facts.replica.links.resetCounts();
       return {};

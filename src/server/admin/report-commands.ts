@@ -22,6 +22,7 @@ export const reportCommands: readonly AdminCommand[] = [
   { names: ["configuration", "conf", "config"], run: ({ facts }) => data(configuration(facts)) },
   {
     names: ["connection_stat_reset", "crst"],
+    method: "any",
     run: ({ facts }) => {
       resetConnections(facts.clients.connections);
       return none;
@@ -67,6 +68,7 @@ export const reportCommands: readonly AdminCommand[] = [
   },
   {
     names: ["stat_reset", "srst"],
+    method: "any",
     run: ({ facts }) => {
       resetServer(facts);
       return none;

@@ -22,6 +22,7 @@ import type { SettingsInForce } from "../settings-in-force.ts";
 import type { ConnectionStatistics } from "../metrics/statistics.ts";
 import type { PeerGate } from "../peers/peer-gate.ts";
 import type { ServerTls } from "../tls/index.ts";
+import type { Traffic } from "../traffic/index.ts";
 import type { Double } from "./java-text.ts";
 
 /** The version that `srvr` and similar commands report; tools parse the number in front. */
@@ -40,6 +41,7 @@ export interface ClientSide {
   readonly isReadOnly: boolean;
   readonly watches: WatchTable;
   readonly accounts: Accounts;
+  readonly traffic: Traffic;
   readonly leadership: Leadership;
   /** Tracks sessions and their expiry on a leader; undefined on other servers. */
   readonly leading: LeaderSessions | undefined;
@@ -89,6 +91,8 @@ export class ServerFacts {
   readonly settings: SettingsInForce;
   readonly sid: bigint;
   readonly clock: Clock;
+  /** The port on which the admin server listens; null without one. */
+  adminPort: number | null = null;
   readonly #startedAtMs: number;
   #parts: ServerParts | undefined;
   #ports: ListeningPorts = { plainPort: 0, securePort: 0 };

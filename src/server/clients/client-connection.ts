@@ -191,7 +191,7 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
   process(type: EventType, path: string, zxid: bigint, acl: readonly Acl[]): void {
     if (this.#stage !== "open") return;
     if (acl.length > 0 && !this.#gate.mayRead(acl, this.authInfo)) return;
-    this.#replies.notify(type, path, zxid);
+    this.#gate.traffic.event(this, path, this.#replies.notify(type, path, zxid));
     this.markDirty();
   }
 
@@ -351,6 +351,10 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
     }
     if (err !== ErrorCode.ok) this.#replies.fail(body, err);
     const bytes = this.#endReply(frame);
+    if (this.#gate.traffic.picksRead(bytes)) {
+      reader.rewind(start);
+      this.#gate.traffic.countRead(this, type, reader, bytes);
+    }
     if (bytes > this.#frameBytesMax) {
       reader.rewind(start);
       const path = type === OpCode.multiRead ? "" : (reader.readString() ?? "");

@@ -12,6 +12,7 @@ import type { WordOutcome } from "./framed-socket.ts";
 import type { RequestLimits } from "../limits/index.ts";
 import type { ServerMetrics } from "../metrics/index.ts";
 import type { ConnectionStatistics } from "../metrics/statistics.ts";
+import type { Traffic } from "../traffic/index.ts";
 
 /** A client's certificate and port. */
 export interface AcceptedClient {
@@ -30,6 +31,7 @@ export interface ConnectionGate<Connection> {
   readonly statistics: ConnectionStatistics;
   readonly limits: RequestLimits;
   readonly accounts: Accounts;
+  readonly traffic: Traffic;
   /** Whether the operations of ClickHouse Keeper are supported. */
   readonly clickHouse: boolean;
   readonly metrics: ServerMetrics;

@@ -60,15 +60,17 @@ export class ReplyWriter {
     return bytes;
   }
 
-  /** Writes a watch event. */
-  notify(type: EventType, path: string, zxid: bigint): void {
+  /** Writes a watch event; returns the length of its frame. */
+  notify(type: EventType, path: string, zxid: bigint): number {
     const frame = this.begin(Xid.notification, zxid, ErrorCode.ok);
     this.out.writeInt(type);
     this.out.writeInt(KeeperState.syncConnected);
     this.out.writeString(path);
     const { metrics } = this.#counters;
-    metrics.watchBytes += this.end(frame);
+    const bytes = this.end(frame);
+    metrics.watchBytes += bytes;
     metrics.watchEvents += 1;
+    return bytes;
   }
 
   /** Counts a frame that was written elsewhere. */

@@ -35,6 +35,7 @@ import { ReadOnlyMode } from "./read-only-mode.ts";
 import { RequestRouter } from "./request-router.ts";
 import { SessionService } from "../sessions/session-service.ts";
 import { ConnectionStatistics } from "../metrics/statistics.ts";
+import { Traffic } from "../traffic/index.ts";
 
 export interface RequestProcessorOptions extends Logins {
   readonly config: ServerConfig;
@@ -61,6 +62,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
   readonly statistics = new ConnectionStatistics();
   readonly limits: RequestLimits;
   readonly accounts: Accounts;
+  readonly traffic: Traffic;
   readonly audit: AccessAudit | undefined;
   readonly #admission: ClientAdmission;
   readonly metrics: ServerMetrics;
@@ -85,6 +87,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
       this.#shareOfRequests(),
     );
     this.accounts = new Accounts(config.live, clock, options.complaints);
+    this.traffic = new Traffic(clock);
     this.#admission = new ClientAdmission(options, this.statistics);
     this.#readOnly = new ReadOnlyMode(config, clock.monotonicMs());
     this.authenticator = new ClientAuthenticator(config.auth, logger, options);
@@ -216,6 +219,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     }
     const { sessionId, authInfo } = connection;
     const { xid: cxid, type, body } = request;
+    this.traffic.write(connection, type, body);
     this.#router().route({ sessionId, cxid, type, body, authInfo });
   }
 
