@@ -12,5 +12,6 @@ export { registerRecover } from "./recover.ts";
 export type { ServeDeps } from "./serve.ts";
 export { registerServer } from "./server.ts";
 export { registerShell } from "./shell.ts";
+export { registerStatus } from "./status.ts";
 export { registerSubtree } from "./subtree.ts";
 export { registerUp } from "./up.ts";

@@ -14,6 +14,7 @@ import {
   registerRecover,
   registerServer,
   registerShell,
+  registerStatus,
   registerSubtree,
   registerUp,
 } from "../cli/index.ts";
@@ -40,6 +41,7 @@ export function createProgram(deps: ProgramDeps): Command {
       outputError: (text, write) => write(text.replace(/^error: /u, "ensemble: ")),
     });
   registerServingCommands(program, deps);
+  registerStatus(program, deps);
   registerDataCommands(program, deps);
   program
     .command("version")

@@ -5,7 +5,7 @@
 import { ZkError, formatServer, parseConnectString } from "../../client/index.ts";
 import type { ClientOptions, ServerAddress, TlsOptions } from "../../client/index.ts";
 import { askServer } from "../members/ask-word.ts";
-import { escapeForTerminal } from "../output/terminal-text.ts";
+import { escapeLine } from "../output/terminal-text.ts";
 
 /**
  * Returns `error` itself or, when no server accepted a session, an error with the state of each
@@ -18,8 +18,7 @@ export async function explainNoServer(
 ): Promise<unknown> {
   if (!(error instanceof ZkError) || error.code !== "connectionLoss") return error;
   const lines = parseConnectString(servers).servers.map(async (server) => {
-    const state = escapeForTerminal(Buffer.from(await stateOf(server, tls)));
-    return `  ${formatServer(server)} ${state}`;
+    return `  ${formatServer(server)} ${escapeLine(await stateOf(server, tls))}`;
   });
   const message = [error.message, ...(await Promise.all(lines))].join("\n");
   return new ZkError(error.code, message, { cause: error });

@@ -28,3 +28,10 @@ export function p99Of(monitor: Monitor, name: string): number | null {
   if (numberOf(count) === 0) return null;
   return numberOf(monitor.get(`p99_${name}`) ?? monitor.get(`${name}{quantile="0.99"}`));
 }
+
+/** Returns the count and the sum of a summary, under the names of either metrics provider. */
+export function totalsOf(monitor: Monitor, name: string): { count: number; sum: number } | null {
+  const count = numberOf(monitor.get(`cnt_${name}`) ?? monitor.get(`${name}_count`));
+  const sum = numberOf(monitor.get(`sum_${name}`) ?? monitor.get(`${name}_sum`));
+  return count === null || sum === null ? null : { count, sum };
+}

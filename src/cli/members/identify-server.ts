@@ -12,7 +12,8 @@ import type { AskOptions } from "./member.ts";
 import { numberOf, parseConf, parseMembership } from "./parse-words.ts";
 
 /** The time limit, and the TLS options and logins of `accessOf`. */
-export type FindOptions = AskOptions & Pick<ClientOptions, "auth" | "sasl" | "tokenFile">;
+export type FindOptions = AskOptions &
+  Pick<ClientOptions, "auth" | "sasl" | "tokenFile" | "sessionTimeoutMs">;
 
 export interface Identity {
   readonly id: number | null;
@@ -43,11 +44,11 @@ async function readBySession(
   try {
     const client = await connect(formatServer(address), {
       ...fixedSession,
+      sessionTimeoutMs: 2 * timeoutMs,
       ...logins,
       ...(tls !== undefined && { tls }),
       readOnly: true,
       firstConnectTimeoutMs: timeoutMs,
-      sessionTimeoutMs: 2 * timeoutMs,
     });
     try {
       const { text } = await client.getConfig({ signal: AbortSignal.timeout(timeoutMs) });

@@ -41,6 +41,20 @@ export interface AskOptions {
 
 export const ANSWER_MS_MAX = 2000;
 
+/** The ensemble that a command looks at, once or repeatedly. */
+export interface Target {
+  /** Returns the members for the next look. */
+  readonly find: () => Promise<Members>;
+  readonly options: AskOptions;
+  /** The command line that checks this ensemble's set-up, for advice. */
+  readonly doctor: string;
+}
+
+/** Returns the options for questions to one member. */
+export function optionsOf(member: Member, options: AskOptions): AskOptions {
+  return { ...options, tls: member.tls ?? options.tls };
+}
+
 export type FailureCode =
   | "connectionRefused"
   | "unknownHost"

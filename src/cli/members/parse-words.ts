@@ -20,6 +20,8 @@ export interface ServerReport {
   readonly zxid: bigint | null;
   /** Includes the connection that asks. */
   readonly connections: number | null;
+  /** Packets since the start. */
+  readonly received: number | null;
   readonly outstanding: number | null;
   readonly nodes: number | null;
   /** Whether the server has added details. ZooKeeper tells none of the fields below. */
@@ -29,8 +31,8 @@ export interface ServerReport {
   readonly adminPort: number | null;
   readonly isAdminSecure: boolean;
   readonly causes: readonly Cause[];
-  /** On a leader: the learners that are in sync, and the txns that each has not acknowledged. */
-  readonly lags: ReadonlyMap<number, number>;
+  /** On a leader: the learners that are in sync, and the last zxid that each has confirmed. */
+  readonly learners: ReadonlyMap<number, bigint>;
   /** Only if the server allows `conf`. */
   readonly config: QuorumConfig | null;
 }
@@ -45,11 +47,13 @@ export function parseSrvr(text: string): ServerReport | null {
   if (mode === null && !text.includes("not currently serving")) return null;
   const zxid = one("Zxid", "(0x[0-9a-f]{1,16})");
   const [adminPort, scheme] = all("Admin port", "(\\d{1,5}) (https?)")[0] ?? [];
+  const learners = all("Learner", "(\\d+) (0x[0-9a-f]{1,16})");
   return {
     mode,
     version: one("Zookeeper version", "([^,\\n]*).*"),
     zxid: zxid === null ? null : BigInt(zxid),
     connections: count("Connections"),
+    received: count("Received"),
     outstanding: count("Outstanding"),
     nodes: count("Node count"),
     hasDetails: one("Server id") !== null,
@@ -58,9 +62,7 @@ export function parseSrvr(text: string): ServerReport | null {
     adminPort: Number(adminPort) < 2 ** 16 ? Number(adminPort) : null,
     isAdminSecure: scheme === "https",
     causes: all("Cause", "([a-z-]+): (.*)").map(([code = "", message = ""]) => ({ code, message })),
-    lags: new Map(
-      all("Learner", "(\\d+) lag (\\d+)").map(([id, lag]) => [Number(id), Number(lag)]),
-    ),
+    learners: new Map(learners.map(([id, acked = ""]) => [Number(id), BigInt(acked)])),
     config: parseMembership(all("Member").join("\n")),
   };
 }

@@ -18,6 +18,11 @@ export function escapeForTerminal(data: Buffer): string {
   return text;
 }
 
+/** Returns the escaped text for a place in one line, such as a table's cell. */
+export function escapeLine(text: string): string {
+  return text.replace(/\p{Cc}/gu, escapeCharacter);
+}
+
 /** Returns the length in bytes of the UTF-8 character that begins with `byte`. */
 function sequenceLength(byte: number): number {
   if (byte >= 0xf0) return 4;

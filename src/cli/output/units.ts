@@ -29,3 +29,8 @@ export function formatDuration(ms: number): string {
 function formatShort(value: number): string {
   return String(value < 10 ? Math.round(value * 10) / 10 : Math.round(value));
 }
+
+/** Formats a value, or returns "-" for an unknown one. */
+export function orDash<Value>(value: Value | null, format: (value: Value) => string): string {
+  return value === null ? "-" : format(value);
+}

@@ -1,0 +1,48 @@
+/** Prints the result of `status` for people. */
+import { formatId } from "../output/json-line.ts";
+import type { Paint } from "../output/output.ts";
+import { formatTable } from "../output/table.ts";
+import { escapeLine } from "../output/terminal-text.ts";
+import { formatCount, formatDuration, orDash } from "../output/units.ts";
+import { describeProblem } from "./problems.ts";
+import type { MemberStatus, Status } from "./status-result.ts";
+
+const tones = { well: "good", degraded: "warning", down: "bad" } as const;
+const heading = ["ID", "ROLE", "SERVER", "STATE", "ZXID", "LAG", "WRITE P99", "SYNC", "CLIENTS"];
+
+export function formatStatus(status: Status, paint: Paint): string[] {
+  const { state, ensemble, reason, members, unknown, next } = status;
+  const name = ensemble === null ? "The ensemble" : `Ensemble ${ensemble.slice(0, 8)}`;
+  const details = members.flatMap(({ name: server, problem, detail }) =>
+    problem === null || detail === null ? [] : `${server}: ${detail}`,
+  );
+  const rows = members.map((member) => formatRow(member, paint));
+  const steps = next.length === 0 ? ["nothing to do"] : next;
+  return [
+    `${paint(tones[state], state.toUpperCase())}  ${escapeLine(name)} ${reason}`,
+    "",
+    ...formatTable(heading, rows),
+    "",
+    ...details.map(escapeLine),
+    ...unknown.map((gap) => paint("weak", `Unknown: ${escapeLine(gap)}`)),
+    ...steps.map(
+      (step, at) => `${at === 0 ? paint("strong", "Next:") : "Then:"} ${escapeLine(step)}`,
+    ),
+  ];
+}
+
+function formatRow(member: MemberStatus, paint: Paint): string[] {
+  const { id, role, name, problem, zxid, lag, writeP99Ms, syncMeanMs, clients } = member;
+  const fine = role === null ? "in sync" : "serves";
+  return [
+    orDash(id, String),
+    role ?? "-",
+    escapeLine(name),
+    problem === null ? fine : paint("bad", describeProblem(problem)),
+    orDash(zxid, formatId),
+    orDash(lag, formatCount),
+    orDash(writeP99Ms, formatDuration),
+    orDash(syncMeanMs, formatDuration),
+    orDash(clients, formatCount),
+  ];
+}

@@ -1,0 +1,108 @@
+/** What can be wrong with one member: the words for the table, and the step that cures it. */
+
+/** The words for a problem. `who` is the member, such as "server 2 (zk2:2181)". */
+type Wording = readonly [state: string, step: (who: string) => string];
+
+const readLog = (who: string): string => `wait for ${who}; if this lasts, read its log`;
+
+/** In the order in which to deal with them: causes come before their effects. */
+const wordings = {
+  otherEnsemble: [
+    "other ensemble",
+    (who) => `take ${who} out of the clients' connection strings, or correct its server.N lines`,
+  ],
+  wrongEnsemble: [
+    "foreign disk",
+    (who) => `give ${who} its own data folder back, or start it with an empty one`,
+  ],
+  laterHistory: [
+    "later history",
+    (who) => `keep a copy of the data of ${who}, and see 'later-history' in docs/recovery.md`,
+  ],
+  tooFewWholeDisks: [
+    "too few disks",
+    (who) => `bring the lost disks back, or run 'ensemble recover zoo.cfg' on ${who}`,
+  ],
+  diskFull: ["disk full", (who) => `make space on the disk of ${who}; it continues by itself`],
+  diskStalled: [
+    "disk stalled",
+    (who) => `check the disk of ${who} ('iostat -x 1', 'dmesg'); it continues when the disk does`,
+  ],
+  portTaken: [
+    "port taken",
+    (who) => `end the program that holds the port of ${who}; 'ss -tanp' names it`,
+  ],
+  cannotListen: ["cannot listen", (who) => `correct the server.N line of ${who}, or its DNS name`],
+  connectionRefused: [
+    "not running",
+    (who) => `start ${who}; if it ends or is still loading its data, its log tells why`,
+  ],
+  silent: [
+    "frozen",
+    (who) => `look at the process of ${who}: stopped, swapping or out of CPU? Resume or restart it`,
+  ],
+  unreachable: ["unreachable", (who) => `check the machine of ${who}, and the network to it`],
+  unknownHost: ["unknown host", (who) => `check the name of ${who} in the DNS`],
+  tlsFailed: ["TLS fails", (who) => `check --tls-ca, --tls-cert and the certificate of ${who}`],
+  closed: [
+    "hangs up",
+    (who) => `check whether ${who} needs --tls or --tls-cert, or has reached maxClientCnxns`,
+  ],
+  badAnswer: ["no ZooKeeper", (who) => `check the port of ${who}: another service answers there`],
+  noAddress: [
+    "no address",
+    (who) => `name all servers with -s, because the configuration has no client port for ${who}`,
+  ],
+  notMember: [
+    "not a member",
+    (who) => `add ${who} with 'reconfig', or take it out of the clients' connection strings`,
+  ],
+  staleLeader: [
+    "former leader",
+    (who) => `check the network of ${who}; restart it if it does not step down`,
+  ],
+  recovering: ["loads its data", readLog],
+  resyncingAfterDamage: [
+    "damaged history",
+    (who) => `check the disk of ${who}; it votes again when a leader has sent it all data`,
+  ],
+  behind: ["behind", (who) => `check the disk and the network of ${who}; 'top' shows the load`],
+  notInSync: ["not in sync", (who) => `check the network between ${who} and the leader`],
+  synchronising: ["synchronising", readLog],
+  incompleteDisk: [
+    "empty disk",
+    (who) => `wait until a leader has sent ${who} all data; it has no vote before that`,
+  ],
+  readOnly: [
+    "reads only",
+    (who) => `check that ${who} reaches the other servers' quorum and election ports`,
+  ],
+  lookingForLeader: [
+    "has no leader",
+    (who) => `check that ${who} reaches the other servers' quorum and election ports`,
+  ],
+  notServing: ["does not serve", (who) => `read the log of ${who}`],
+} as const satisfies Record<string, Wording>;
+
+export type Problem = keyof typeof wordings;
+
+const problems = Object.keys(wordings) as readonly Problem[];
+
+export function describeProblem(problem: Problem): string {
+  return wordings[problem][0];
+}
+
+export function stepFor(problem: Problem, who: string): string {
+  return wordings[problem][1](who);
+}
+
+/** Returns the place of a problem; the most urgent has 0. */
+export function rankOf(problem: Problem): number {
+  return problems.indexOf(problem);
+}
+
+/** Returns the problem for the code of a cause in `/readyz`, such as `disk-full`. */
+export function problemOfCause(code: string): Problem {
+  const name = code.replace(/-(.)/gu, (_, letter: string) => letter.toUpperCase());
+  return problems.find((problem) => problem === name) ?? "notServing";
+}

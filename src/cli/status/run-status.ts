@@ -1,0 +1,59 @@
+/** Runs `status`: once, or until it is stopped. */
+import { setTimeout as delay } from "node:timers/promises";
+import type { Target } from "../members/member.ts";
+import type { CommandDeps } from "../output/command-deps.ts";
+import { ExitCode } from "../output/command-error.ts";
+import { Output } from "../output/output.ts";
+import type { OutputFlags } from "../output/output.ts";
+import { untilStopped } from "../output/until-stopped.ts";
+import { formatStatus } from "./format-status.ts";
+import { gatherStatus } from "./gather-status.ts";
+import { judgeStatus } from "./judge-status.ts";
+import type { Status } from "./status-result.ts";
+
+export interface StatusFlags extends OutputFlags {
+  readonly watch?: boolean;
+}
+
+const PAUSE_MS = 1000;
+
+const exitCodes = { well: ExitCode.ok, degraded: ExitCode.refused, down: ExitCode.notServing };
+
+/** Prints the status, and sets the exit code by the last one. */
+export async function showStatus(
+  target: Target,
+  flags: StatusFlags,
+  deps: CommandDeps,
+): Promise<void> {
+  const output = new Output(flags, deps);
+  const look = async (): Promise<Status> => {
+    const observation = await gatherStatus(await target.find(), target.options);
+    const status = judgeStatus(observation, target.doctor);
+    deps.setExitCode(exitCodes[status.state]);
+    return status;
+  };
+  if (flags.watch !== true) {
+    output.result(await look(), formatStatus);
+    return;
+  }
+  let shown = "";
+  const follow = async (): Promise<never> => {
+    for (; ; await delay(PAUSE_MS)) {
+      const status = await look();
+      if (essenceOf(status) === shown) continue;
+      shown = essenceOf(status);
+      const time = new Date(deps.clock.wallMs()).toISOString();
+      output.result({ time, ...status }, (result, paint) => [
+        paint("weak", result.time),
+        ...formatStatus(result, paint),
+        "",
+      ]);
+    }
+  };
+  await Promise.race([follow(), untilStopped(deps)]);
+}
+
+/** Returns the part of a status that does not change with the load. */
+function essenceOf({ reason, members }: Status): string {
+  return [reason, ...members.flatMap(({ name, role, problem }) => [name, role, problem])].join();
+}

@@ -1,0 +1,42 @@
+/** The result of `top`, as `--json` prints it. Null stands for unknown. */
+
+/** Amounts per second. */
+export interface Rates {
+  readonly requests: number;
+  readonly reads: number | null;
+  readonly writes: number | null;
+  /** Watch events. */
+  readonly events: number | null;
+  readonly bytes: number | null;
+}
+
+export interface PathLoad extends Rates {
+  /** Stands for all nodes below it too. `/a/*` is the sum of the lighter paths below `/a`. */
+  readonly path: string;
+}
+
+export interface ClientLoad extends Rates {
+  readonly address: string;
+  readonly session: string;
+  /** The name of the member that the client is connected to. */
+  readonly server: string;
+  readonly watches: number | null;
+}
+
+export interface Load {
+  /** Members that were asked, and those of them that serve. */
+  readonly servers: number;
+  readonly serving: number;
+  readonly leader: number | null;
+  readonly total: Rates;
+  readonly writeMeanMs: number | null;
+  readonly syncMeanMs: number | null;
+  readonly outstanding: number;
+  /** Whether a server has estimated its counts from samples. */
+  readonly sampled: boolean;
+  /** The heaviest first. */
+  readonly paths: readonly PathLoad[];
+  readonly clients: readonly ClientLoad[];
+  /** What the servers do not tell, and why. */
+  readonly unknown: readonly string[];
+}

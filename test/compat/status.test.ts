@@ -1,0 +1,85 @@
+/**
+ * `status` and `top` on Apache ZooKeeper with a static configuration. Server 1 allows all words;
+ * the others have the default whitelist, and server 2 has an admin server.
+ */
+import { appendFile } from "node:fs/promises";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+import { findMembers } from "../../src/cli/members/find-members.ts";
+import { gatherStatus } from "../../src/cli/status/gather-status.ts";
+import { judgeStatus } from "../../src/cli/status/judge-status.ts";
+import { sampleLoad } from "../../src/cli/top/sample-load.ts";
+import { sumLoad } from "../../src/cli/top/sum-load.ts";
+import { systemClock } from "../../src/main/system-clock.ts";
+import { formatHex } from "../../src/wire/index.ts";
+import { connect } from "../support/strict-client.ts";
+import { installApacheZooKeeper } from "./support/apache-zookeeper.ts";
+import { findFreePorts } from "./support/ports.ts";
+import { describeWithPeers } from "./support/real-peers.ts";
+import { ServerGroup } from "./support/server-group.ts";
+
+const patient = { timeoutMs: 30_000 };
+
+await describeWithPeers("Looking at ZooKeeper's servers", [installApacheZooKeeper], () => {
+  let group: ServerGroup;
+  let adminPort: number;
+
+  beforeAll(async () => {
+    group = await ServerGroup.layOut(3, { "4lw.commands.whitelist": "srvr" });
+    [adminPort] = (await findFreePorts(1)) as [number];
+    const admin = `enableServer=true\nadmin.serverAddress=127.0.0.1\nadmin.serverPort=${adminPort}`;
+    await appendFile(group.member(1).zooCfgPath, "4lw.commands.whitelist=*\n");
+    await appendFile(group.member(2).zooCfgPath, `admin.${admin}\n`);
+    await group.start("apache");
+  });
+
+  afterAll(() => group.remove());
+
+  const statusNow = async () => {
+    const members = await findMembers(group.connectString, patient);
+    return judgeStatus(await gatherStatus(members, patient), "doctor");
+  };
+
+  test("status knows each server's id, and names what the whitelist hides", async () => {
+    expect(await statusNow()).toMatchObject({
+      state: "well",
+      leader: await group.leader(),
+      members: group.ids.map((id) => ({ id, name: group.addressOf(id), lag: 0 })),
+      unknown: ["latencies of server 2, server 3: 'mntr' is not in 4lw.commands.whitelist"],
+    });
+  });
+
+  test("top finds clients and paths by words, and by the admin server", async () => {
+    const found = await findMembers(group.connectString, patient);
+    const admin = { host: "127.0.0.1", port: adminPort };
+    const members = found.members.map((each) => (each.id === 2 ? { ...each, admin } : each));
+    const [one, two] = [await connect(group.addressOf(1)), await connect(group.addressOf(2))];
+    onTestFinished(async () => void (await Promise.all([one.close(), two.close()])));
+    await one.create("/app", "");
+    await two.sync("/app");
+    const before = await sampleLoad({ ...found, members }, patient, systemClock);
+    for (let count = 0; count < 50; count++) await one.setData("/app", "x");
+    for (let count = 0; count < 200; count++) await two.getData("/app");
+    const load = sumLoad(before, await sampleLoad({ ...found, members }, patient, systemClock));
+    const sessions = [one, two].map(({ sessionId }) => formatHex(sessionId));
+    expect(load.clients.map(({ session }) => session).sort()).toEqual(sessions.sort());
+    expect(load.paths.map(({ path }) => path)).toEqual(["/app"]);
+    expect(load.paths[0]!.reads).toBeGreaterThan(load.paths[0]!.writes!);
+    expect(load.paths[0]!.writes).toBeGreaterThan(0);
+    expect(load.unknown.join()).toContain(`clients of ${group.addressOf(3)}: 'cons' is not in`);
+  });
+
+  test("status names the stopped servers of a degraded ensemble and of a dead one", async () => {
+    const leader = await group.leader();
+    const [first = 0] = group.ids.filter((id) => id !== leader);
+    await group.kill([first]);
+    const degraded = await statusNow();
+    expect(degraded).toMatchObject({ state: "degraded", inSync: 2 });
+    expect(degraded.next[0]).toContain(`start server ${first} (${group.addressOf(first)})`);
+    await group.kill([leader]);
+    await expect.poll(statusNow, { timeout: 120_000 }).toMatchObject({
+      state: "down",
+      reason: "does not serve: it has no leader, and 1 of 3 servers answers",
+      unknown: expect.arrayContaining([expect.stringContaining("tells it only in its log")]),
+    });
+  });
+});

@@ -1,0 +1,173 @@
+/** `ensemble status` and `ensemble top` on three real servers, while these fail one by one. */
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { appendFile } from "node:fs/promises";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+import { explainNoServer } from "../../src/cli/access/explain-no-server.ts";
+import { findMembers } from "../../src/cli/members/find-members.ts";
+import type { Members } from "../../src/cli/members/member.ts";
+import { gatherStatus } from "../../src/cli/status/gather-status.ts";
+import { judgeStatus } from "../../src/cli/status/judge-status.ts";
+import type { Load } from "../../src/cli/top/load-result.ts";
+import { ZkError } from "../../src/client/index.ts";
+import { formatHex } from "../../src/wire/index.ts";
+import { askAdminJson } from "../compat/support/admin-client.ts";
+import { findFreePorts } from "../compat/support/ports.ts";
+import { connect } from "../support/strict-client.ts";
+import { CommandRun } from "./support/command-run.ts";
+import { TestEnsemble, eventually } from "./support/test-ensemble.ts";
+
+const patient = { timeoutMs: 30_000 };
+
+let ensemble: TestEnsemble;
+let adminPorts: number[];
+let members: Members;
+
+beforeAll(async () => {
+  // No election starts by itself, however busy the machine is.
+  const config = { syncLimit: 600, "4lw.commands.whitelist": "conf", "admin.enableServer": true };
+  ensemble = await TestEnsemble.layOut(3, config, []);
+  adminPorts = await findFreePorts(3);
+  for (const id of ensemble.ids) {
+    const { zooCfgPath } = ensemble.member(id);
+    const workers = id === 2 ? "ensemble.clientWorkers=1\n" : "";
+    await appendFile(zooCfgPath, `admin.serverPort=${adminPorts[id - 1]}\n${workers}`);
+    for (const other of ensemble.ids.map((each) => ensemble.member(each))) {
+      const { client, quorum, election } = other.ports;
+      await appendFile(
+        zooCfgPath,
+        `server.${other.id}=127.0.0.1:${quorum}:${election};127.0.0.1:${client}\n`,
+      );
+    }
+    await ensemble.startServer(id);
+  }
+  await ensemble.whenLed(ensemble.ids, 90_000);
+  await ensemble.whenServing();
+  members = await findMembers(ensemble.connectString([1]), patient);
+});
+
+afterAll(() => ensemble.dispose());
+
+function run(command: string, id: number, ...flags: string[]): CommandRun {
+  return new CommandRun(".", command, "-s", ensemble.connectString([id]), "-t", "30000", ...flags);
+}
+
+async function statusNow(options = patient) {
+  return judgeStatus(await gatherStatus(members, options), "doctor");
+}
+
+test("status finds all servers from one, and ends with 0 when they are well", async () => {
+  const status = run("status", 1, "--json");
+  expect(await status.exit).toBe(0);
+  expect(JSON.parse(status.output)).toMatchObject({
+    state: "well",
+    leader: await ensemble.whenLed(),
+    mayFail: 1,
+    members: ensemble.ids.map((id) => ({ id, name: ensemble.connectString([id]), lag: 0 })),
+    // `mntr` is not allowed, so the latencies come from the admin ports.
+    unknown: [],
+  });
+});
+
+test("traffic counts exactly, also behind a worker", async () => {
+  const client = await connect(ensemble.connectString([2]));
+  onTestFinished(() => client.close());
+  await client.create("/exact", "x".repeat(1000));
+  const ask = () => askAdminJson(adminPorts[1]!, "/commands/traffic");
+  expect(await ask()).toMatchObject({ seconds: 0, server_id: 2 });
+  await client.addWatch("/exact", () => undefined);
+  await Promise.all([client.setData("/exact", "y".repeat(1000)), client.getData("/exact")]);
+  await client.exists("/exact/a/b/c");
+  let report: Record<string, unknown> = {};
+  await eventually("a report", async () => (report = await ask())["seconds"] !== 0);
+  expect(report).toMatchObject({
+    exact: true,
+    paths: [
+      { path: "/exact", reads: 2, writes: 1, events: 1, bytes: expect.closeTo(2200, -2) },
+      { path: "/exact/a/b", reads: 1, writes: 0 },
+    ],
+    sessions: [{ session_id_hex: formatHex(client.sessionId), reads: 3, writes: 1, watches: 1 }],
+  });
+});
+
+/** Reads a path through server 3 until the test ends. */
+async function hammer(path: string): Promise<string> {
+  const client = await connect(ensemble.connectString([3]));
+  let isOver = false;
+  const reading = (async () => {
+    while (!isOver) await client.exists(path);
+  })();
+  onTestFinished(async () => {
+    isOver = true;
+    await reading;
+    await client.close();
+  });
+  return formatHex(client.sessionId);
+}
+
+test("top names the path and the client, on whichever server they are", async () => {
+  const session = await hammer("/hot/a/b/c");
+  const top = run("top", 1, "--json");
+  const [line] = await top.match(/^\{.*"paths":\[\{"path":"\/hot.*\n/mu);
+  const { clients, paths, unknown } = JSON.parse(line) as Load;
+  expect(paths[0]).toMatchObject({ path: "/hot/a/b", writes: 0 });
+  expect(clients[0]).toMatchObject({ session, server: ensemble.connectString([3]) });
+  expect(unknown).toEqual([]);
+  top.child.stdout?.destroy();
+  expect(await top.exit).toBe(0);
+});
+
+test("top obeys its keys, and gives the terminal back", async () => {
+  const top = `${process.execPath} src/main/ensemble.ts top -s ${ensemble.connectString()} -t 30000`;
+  const terminal = spawn("script", ["-qec", `${top}; echo code $?; stty -a`, "/dev/null"], {
+    env: { ...process.env, TERM: "xterm", SHELL: "/bin/sh" },
+  });
+  onTestFinished(() => void terminal.kill());
+  let text = "";
+  terminal.stdout.on("data", (chunk: Buffer) => (text += chunk.toString()));
+  const shows = (pattern: RegExp) => () => pattern.test(text.split("\x1b[H").at(-1) ?? "");
+  await eventually("both tables", shows(/PATH.*CLIENT.*q quit/su), 60_000);
+  terminal.stdin.write("c");
+  await eventually("only clients", shows(/^(?!.*PATH).*CLIENT.*q quit/su), 60_000);
+  terminal.stdin.write("q");
+  await once(terminal, "close");
+  expect(text.split("\x1b[?25h\x1b[?1049l")[1]).toMatch(/^code 0.* icanon .* echo /su);
+});
+
+test("status tells a frozen server from a stopped one", async () => {
+  const [follower = 0] = await ensemble.followers();
+  await ensemble.pause(follower);
+  onTestFinished(() => ensemble.resume(follower));
+  // With so short a limit, a busy server may look frozen too; then the test looks again.
+  await expect
+    .poll(() => statusNow({ timeoutMs: 500 }), { timeout: 60_000 })
+    .toMatchObject({
+      state: "degraded",
+      next: [expect.stringContaining(`the process of server ${follower}`), expect.any(String)],
+    });
+});
+
+test("status follows an outage, and the last server tells why it does not serve", async () => {
+  const leader = await ensemble.whenLed();
+  const [first = 0, last = 0] = await ensemble.followers();
+  const watch = run("status", last, "--watch");
+  await watch.match(/^WELL /mu);
+  await ensemble.kill(first);
+  await watch.match(
+    new RegExp(`^DEGRADED .*one more failure[^]*^Next: start server ${first}`, "mu"),
+  );
+  const degraded = run("status", last);
+  expect(await degraded.exit).toBe(1);
+
+  await ensemble.kill(leader);
+  await watch.match(/^DOWN .*it has no leader, and 1 of 3 servers answers/mu);
+  const down = run("status", last);
+  expect(await down.exit).toBe(4);
+  expect(down.output).toContain("The server has no leader and looks for one");
+  expect(down.output).toContain(`start server ${leader} (${ensemble.connectString([leader])})`);
+  expect(await run("top", last, "--once").exit).toBe(4);
+  const lost = new ZkError("connectionLoss", "No session");
+  await expect
+    .poll(async () => String(await explainNoServer(lost, ensemble.connectString([last]))))
+    .toContain("runs but has no quorum");
+});
