@@ -17,6 +17,7 @@ import { parseConnectString } from "./connect-string.ts";
 import type { ServerAddress } from "./connect-string.ts";
 import { MemberFollower } from "./follow-members.ts";
 import type { FollowParts } from "./follow-members.ts";
+import { paceOf } from "./pace.ts";
 import { readOnlyFallback } from "./read-only-fallback.ts";
 import { readNothing } from "./replies.ts";
 import { SaslTransport } from "./sasl-transport.ts";
@@ -75,14 +76,14 @@ export class Caller {
     this.session = new Session({ ...sessionOptions, auth });
     const transport = transportOf(options);
     const sync = { op: OpCode.sync, action: "sync", read: readNothing };
-    this.signal = new SessionSignal(this.session, timers, () =>
+    this.signal = new SessionSignal(this.session, timers, sessionOptions.pace, () =>
       this.call(sync, {}, (writer) => writer.writeString("/")),
     );
     this.#random = options.random ?? seededRandom(Math.floor(Math.random() * 2 ** 32));
-    const sixthMs = Math.ceil(sessionOptions.sessionTimeoutMs / 6);
+    const pauseMsMax = Math.ceil(sessionOptions.sessionTimeoutMs * sessionOptions.pace.backoff);
     this.#servers = new ServerList(servers, this.#random, {
       backoffMs: clientDefaults.backoffMs,
-      backoffMsMax: Math.min(clientDefaults.backoffMsMax, sixthMs),
+      backoffMsMax: Math.min(clientDefaults.backoffMsMax, pauseMsMax),
     });
     this.#driver = new SessionDriver({
       timers,
@@ -290,6 +291,7 @@ function sessionOptionsOf(options: ClientOptions, serverCount: number): SessionO
     connectTimeoutMs: options.connectTimeoutMs ?? connectTimeoutMs,
     readOnly: options.readOnly ?? false,
     renewSession: options.renewSession ?? true,
+    pace: paceOf(options),
     auth: (options.auth ?? []).map(({ scheme, auth }) => authEntry(scheme, auth)),
     requestBytesMax: options.requestBytesMax ?? clientDefaults.requestBytesMax,
     replyBytesMax: options.replyBytesMax ?? clientDefaults.replyBytesMax,

@@ -42,6 +42,14 @@ export interface ClientOptions {
    */
   readonly renewSession?: boolean;
   /**
+   * Whether the client spends more requests to keep `sessionConfirmedMs` recent. It sends 30 syncs
+   * in each session timeout, leaves a server that is silent for an eighth of it, and makes only
+   * short pauses between attempts to connect.
+   *
+   * @default false
+   */
+  readonly tightLease?: boolean;
+  /**
    * Whether the client accepts a server in read-only mode. It gives up its session for one after a
    * session timeout without a server, and leaves it as soon as another server accepts writes.
    *

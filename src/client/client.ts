@@ -129,6 +129,15 @@ export class EnsembleClient implements AsyncDisposable {
     return this.#caller.signal.current;
   }
 
+  /**
+   * When the newest request that the leader is known to have heard of was sent, by
+   * `performance.now()`. The session's timeout runs from then at the earliest. It is -Infinity
+   * without a session, and reliable from the first use of `sessionSignal` on.
+   */
+  get sessionConfirmedMs(): number {
+    return this.#caller.session.lease.provenMs;
+  }
+
   /** Whether the server of the last connection is in read-only mode. */
   get serverIsReadOnly(): boolean {
     return this.#caller.session.serverIsReadOnly;

@@ -2,20 +2,18 @@
  * The signs of life of a connection in both directions: when the server was last heard, and when it
  * must be pinged. Times are of the clock of `Session`.
  */
-
-/** Part of the session timeout after which a silent server counts as lost. */
-const SILENCE_PART = 2 / 3;
-/** Part of the session timeout after which an idle client sends a ping. */
-const PING_PART = 1 / 3;
+import type { Pace } from "./pace.ts";
 
 /** The signs of life of one session. */
 export class Heartbeat {
+  readonly #pace: Pace;
   #timeoutMs: number;
   #lastHeardMs = 0;
   /** When each unanswered ping of this connection was sent. */
   #pingsMs: number[] = [];
 
-  constructor(timeoutMs: number) {
+  constructor(timeoutMs: number, pace: Pace) {
+    this.#pace = pace;
     this.#timeoutMs = timeoutMs;
   }
 
@@ -46,16 +44,16 @@ export class Heartbeat {
   /** Returns for how long the server has been silent if that is too long; else null. */
   silentMs(nowMs: number): number | null {
     const silentMs = nowMs - this.#lastHeardMs;
-    return silentMs >= this.#timeoutMs * SILENCE_PART ? silentMs : null;
+    return silentMs >= this.#timeoutMs * this.#pace.silence ? silentMs : null;
   }
 
   /** Returns when a ping is due, given when the client last sent something. */
   pingDueMs(lastWriteMs: number): number {
-    return lastWriteMs + this.#timeoutMs * PING_PART;
+    return lastWriteMs + this.#timeoutMs * this.#pace.ping;
   }
 
   /** Returns when the server counts as lost if it stays silent. */
   silenceDueMs(): number {
-    return this.#lastHeardMs + this.#timeoutMs * SILENCE_PART;
+    return this.#lastHeardMs + this.#timeoutMs * this.#pace.silence;
   }
 }

@@ -24,6 +24,11 @@ export class SessionLease {
   /** Requests that the leader may not know of, oldest first; null while answers prove nothing. */
   #unconfirmed: { readonly submittedMs: number; readonly answeredMs: number }[] | null = null;
 
+  /** When the newest request that the leader knows of was sent; -Infinity without a session. */
+  get provenMs(): number {
+    return this.#provenMs;
+  }
+
   /** The session lives at least until then; -Infinity when there is none. */
   get untilMs(): number {
     return this.#provenMs + this.#timeoutMs * (1 - MARGIN_PART);

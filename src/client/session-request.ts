@@ -2,6 +2,7 @@
  * Inputs and outputs of the session (`session.ts`): requests, credentials, session states, and the
  * effects that the driver carries out. Types only.
  */
+import type { Pace } from "./pace.ts";
 import type { JuteReader } from "../wire/index.ts";
 import type { WatchEvent, WatchRegistration, WatchRemoval, Watcher } from "./watch-table.ts";
 import type { ZkError } from "./zk-error.ts";
@@ -88,6 +89,7 @@ export interface SessionOptions extends RequestQueueOptions {
   readonly readOnly: boolean;
   /** Whether to ask for a new session when the ensemble has ended this one. */
   readonly renewSession: boolean;
+  readonly pace: Pace;
   /** Credentials to present from the first connection on. */
   readonly auth: readonly AuthEntry[];
   /** The largest reply accepted, in bytes. */

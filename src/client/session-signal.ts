@@ -4,24 +4,24 @@
  * first use on, regular syncs confirm that the leader hears of the client (`session-lease.ts`).
  */
 import { setMaxListeners } from "node:events";
+import type { Pace } from "./pace.ts";
 import type { Session } from "./session.ts";
 import type { Timers } from "./timers.ts";
 import { ZkError } from "./zk-error.ts";
-
-/** Part of the session timeout between two syncs; two of them span the delay of a report. */
-const SYNC_PART = 1 / 7;
 
 /** The signal of the present session. */
 export class SessionSignal {
   readonly #session: Session;
   readonly #timers: Timers;
+  readonly #pace: Pace;
   readonly #sync: () => Promise<void>;
   #cancelSync: (() => void) | null = null;
   #controller: AbortController | null = null;
   #sessionId = 0n;
   #cancelTimer: (() => void) | null = null;
 
-  constructor(session: Session, timers: Timers, sync: () => Promise<void>) {
+  constructor(session: Session, timers: Timers, pace: Pace, sync: () => Promise<void>) {
+    this.#pace = pace;
     this.#sync = sync;
     this.#session = session;
     this.#timers = timers;
@@ -60,7 +60,7 @@ export class SessionSignal {
     // A sync that fails confirms nothing, and the lease runs out.
     await this.#sync().catch(() => undefined);
     if (this.#session.hasEnded) return;
-    const delayMs = this.#session.timeoutMs * SYNC_PART;
+    const delayMs = this.#session.timeoutMs * this.#pace.sync;
     this.#cancelSync = this.#timers.start(delayMs, () => void this.#keepSyncing());
   }
 

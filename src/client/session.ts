@@ -78,7 +78,7 @@ export class Session {
 
   constructor(options: SessionOptions) {
     this.#options = options;
-    this.#heartbeat = new Heartbeat(options.sessionTimeoutMs);
+    this.#heartbeat = new Heartbeat(options.sessionTimeoutMs, options.pace);
     this.#credentials = new Credentials(options.auth);
     this.#queue = new RequestQueue(options);
     this.#decoder = new FrameDecoder(options.replyBytesMax);

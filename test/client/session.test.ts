@@ -8,6 +8,7 @@ import type {
   SessionOptions,
   SessionRequest,
 } from "../../src/client/session-request.ts";
+import { paceOf } from "../../src/client/pace.ts";
 import { Session } from "../../src/client/session.ts";
 import type { WatchEvent, Watcher } from "../../src/client/watch-table.ts";
 import { ErrorCode, EventType, JuteReader, OpCode, readSetWatches } from "../../src/wire/index.ts";
@@ -30,6 +31,7 @@ const options: SessionOptions = {
   connectTimeoutMs: 2000,
   readOnly: false,
   renewSession: false,
+  pace: paceOf({}),
   auth: [],
   requestBytesMax: 1000,
   replyBytesMax: 1000,

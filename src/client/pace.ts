@@ -1,0 +1,25 @@
+/** How often a client checks its connection. All numbers are parts of the session timeout. */
+
+export interface Pace {
+  /** An idle client sends a ping after this time. */
+  readonly ping: number;
+  /** A silent server counts as lost after this time. */
+  readonly silence: number;
+  /** The pause between two syncs that confirm the lease. */
+  readonly sync: number;
+  /** The longest pause between two rounds of attempts to connect. */
+  readonly backoff: number;
+}
+
+/** ZooKeeper's pings. Two pauses between syncs span the delay of a follower's report. */
+const relaxed: Pace = { ping: 1 / 3, silence: 2 / 3, sync: 1 / 7, backoff: 1 / 6 };
+
+/**
+ * The newest confirmed request is at most 3/10 of the timeout old. The client replaces a silent
+ * server before that age reaches one half.
+ */
+const alert: Pace = { ping: 1 / 20, silence: 1 / 8, sync: 1 / 30, backoff: 1 / 100 };
+
+export function paceOf({ tightLease }: { readonly tightLease?: boolean | undefined }): Pace {
+  return tightLease === true ? alert : relaxed;
+}
