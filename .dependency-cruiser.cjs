@@ -19,6 +19,7 @@ const LAYERS = {
   operator: ["base", "observe", "wire", "files", "config", "client", "backup"],
   recipes: ["base", "observe", "wire", "client"],
   mirror: ["base", "client", "recipes", "backup"],
+  watchdog: ["base"],
   console: ["base", "observe", "client"],
   // The command line and the composition roots put everything together; nothing imports main.
   cli: "all but main",
@@ -31,7 +32,7 @@ const PURE =
 
 /** Files that may touch sockets, files and processes. */
 const SHELL =
-  "^src/(config|files|storage|server|backup|console|cli|main)/|^src/client/transport|^src/kerberos/(file-reader|kdc-network|krb5-conf)|^src/operator/(kube|local|members|certificates)/";
+  "^src/(config|files|storage|server|backup|watchdog|console|cli|main)/|^src/client/transport|^src/kerberos/(file-reader|kdc-network|krb5-conf)|^src/operator/(kube|local|members|certificates)/";
 
 /** Node's modules that reach outside the process. */
 const IO =
@@ -105,9 +106,9 @@ module.exports = {
     },
     {
       name: "processes-in-local",
-      comment: "Only operator/local starts processes",
+      comment: "Only operator/local and the watchdog start processes",
       severity: "error",
-      from: { path: "^src/", pathNot: "^src/operator/local/" },
+      from: { path: "^src/", pathNot: "^src/(operator/local|watchdog)/" },
       to: { path: "^(node:)?child_process$" },
     },
     {

@@ -4,17 +4,10 @@
  * users can audit and update them.
  */
 import { build } from "rolldown";
+import { programOptions } from "./bundle-options.ts";
 
 await build({
-  // Workers are found by name, beside the code that starts them.
-  input: [
-    "./src/main/ensemble.ts",
-    "./src/backup/drill-worker.ts",
-    "./src/server/workers/worker-thread.ts",
-  ],
-  platform: "node",
+  ...programOptions,
   external: /^[^./]/u,
-  // Only `main/` has modules that are imported for their effect.
-  treeshake: { moduleSideEffects: (id, isExternal) => !isExternal && id.includes("/src/main/") },
   output: { dir: "dist/main", chunkFileNames: "[name].chunk.js", comments: false },
 });

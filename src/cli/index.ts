@@ -9,6 +9,8 @@ export { registerOperator } from "./operator.ts";
 export { exitCodeOfRequest } from "./output/command-error.ts";
 export type { CommandDeps } from "./output/command-deps.ts";
 export { registerRecover } from "./recover.ts";
+export { registerScripts } from "./scripts.ts";
+export type { ScriptDeps } from "./scripts/script-deps.ts";
 export type { ServeDeps } from "./serve.ts";
 export { registerServer } from "./server.ts";
 export { registerShell } from "./shell.ts";

@@ -6,8 +6,8 @@ import type { ServerCommand } from "../operator/index.ts";
 export interface UpDeps {
   readonly clock: Clock;
   readonly workingFolder: string;
-  /** The file that the command runs when the user names none. */
-  readonly quickstartFile: string;
+  /** Returns the file that the command runs when the user names none. */
+  readonly quickstartFile: (dataFolder: string | undefined) => string;
   /** The command that starts a member. */
   readonly server: ServerCommand;
   /** Writes a line for the user. */

@@ -25,7 +25,7 @@ export function registerUp(program: Command, deps: UpDeps): void {
     )
     .action(async (named: string | undefined, flags: UpFlags) => {
       const { runUp } = await import("./run-up.ts");
-      const file = named ?? deps.quickstartFile;
+      const file = named ?? deps.quickstartFile(flags.dataDir);
       if (named === undefined) deps.print(`No file given: running ${file}. Copy it to change it`);
       await runUp(file, flags, deps);
     });

@@ -5,12 +5,12 @@
  * or the environment, handles signals, or exits.
  */
 import "./node-floor.ts";
-import { readFileSync } from "node:fs";
 import { hostname } from "node:os";
-import { fileURLToPath } from "node:url";
 import { inspect } from "node:util";
 import { exitCodeOf } from "./exit-code.ts";
+import { commandOf, manifest, quickstartFile } from "./installation.ts";
 import { createProgram } from "./program.ts";
+import { onRelayedSignal } from "./relayed-signals.ts";
 import { behaveAsServer, onStopSignal } from "./server-process.ts";
 import { systemClock } from "./system-clock.ts";
 import { tuneEngine } from "./tune-engine.ts";
@@ -44,11 +44,13 @@ async function main(): Promise<void> {
     stderr: process.stderr,
     env: process.env,
     clock: systemClock,
-    version: readVersion(),
+    version: manifest.version,
     host: hostname(),
     workingFolder: process.cwd(),
-    self: [process.execPath, ...process.execArgv, fileURLToPath(import.meta.url)],
-    quickstartFile: fileURLToPath(new URL("../../manifests/quickstart.yaml", import.meta.url)),
+    args: process.argv.slice(2),
+    self: commandOf("ensemble", process.execArgv),
+    watchdog: commandOf("watchdog"),
+    quickstartFile,
     startServer: async (options) => {
       tuneEngine();
       // Loaded only here to save memory, because commands such as the operator run no server.
@@ -59,6 +61,7 @@ async function main(): Promise<void> {
     },
     createLogger,
     onStopSignal,
+    onRelayedSignal,
     onStdinEnd: (handler) => process.stdin.once("close", handler).resume(),
     setExitCode: (code) => {
       exitCode = code;
@@ -77,11 +80,6 @@ function createLogger({ file, level }: Omit<LoggerOptions, "isTerminal">): Closa
   loggers.push(logger);
   if (file !== null || !isTerminal) remoteLoggers.push(logger);
   return logger;
-}
-
-function readVersion(): string {
-  const text = readFileSync(new URL("../../package.json", import.meta.url), "utf8");
-  return (JSON.parse(text) as { version: string }).version;
 }
 
 /** Returns a line for each problem that the user can solve, or the stack for a bug in Ensemble. */

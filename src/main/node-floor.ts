@@ -3,11 +3,9 @@
  * this file before anything that an old Node.js cannot load. The file uses nothing newer than
  * Node.js 16, because an old Node.js must be able to load it.
  */
-import { readFileSync } from "node:fs";
+import { manifest } from "./installation.ts";
 
-const text = readFileSync(new URL("../../package.json", import.meta.url), "utf8");
-const { engines } = JSON.parse(text) as { readonly engines: { readonly node: string } };
-const floor = engines.node.replace(">=", "");
+const floor = manifest.engines.node.replace(">=", "");
 
 const [major = 0, minor = 0] = process.versions.node.split(".").map(Number);
 const [floorMajor = 0, floorMinor = 0] = floor.split(".").map(Number);

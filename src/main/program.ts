@@ -12,25 +12,26 @@ import {
   registerMirror,
   registerOperator,
   registerRecover,
+  registerScripts,
   registerServer,
   registerShell,
   registerStatus,
   registerSubtree,
   registerUp,
 } from "../cli/index.ts";
-import type { CommandDeps, ServeDeps } from "../cli/index.ts";
+import type { CommandDeps, ScriptDeps, ServeDeps } from "../cli/index.ts";
 import { loadServerConfig } from "../config/index.ts";
 
 /** What the commands need from the process that runs them. */
-export interface ProgramDeps extends CommandDeps, Omit<ServeDeps, "loadServerConfig"> {
+export interface ProgramDeps extends CommandDeps, ScriptDeps, Omit<ServeDeps, "loadServerConfig"> {
   readonly version: string;
   /** The name of this machine. */
   readonly host: string;
   readonly workingFolder: string;
   /** The words that start this program again. */
   readonly self: readonly [string, ...string[]];
-  /** The file that `ensemble up` runs when the user names none. */
-  readonly quickstartFile: string;
+  /** Returns the file that `ensemble up` runs when the user names none. */
+  readonly quickstartFile: (dataFolder: string | undefined) => string;
 }
 
 export function createProgram(deps: ProgramDeps): Command {
@@ -80,6 +81,7 @@ function registerServingCommands(program: Command, deps: ProgramDeps): void {
 /** Adds the commands that work on the nodes and files of an ensemble. */
 function registerDataCommands(program: Command, deps: ProgramDeps): void {
   registerShell(program, deps);
+  registerScripts(program, deps);
   registerRecover(program, { loadServerConfig, print });
   registerBackup(program, { ...deps, print });
   registerSubtree(program, deps);

@@ -11,7 +11,7 @@ import { diagnose } from "./diagnosis.ts";
  * `nohup`, neither input nor output is a terminal. `nohup` also makes the process ignore SIGHUP,
  * but Node undoes that before any of Ensemble's code runs.
  */
-const isOnTerminal = isatty(0) && (isatty(1) || isatty(2));
+export const isOnTerminal = isatty(0) && (isatty(1) || isatty(2));
 
 /**
  * Sets up the process. Must be called at the start of a command that serves until it is stopped.

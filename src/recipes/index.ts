@@ -36,5 +36,5 @@ export type { PickOptions, ServicePool } from "./groups/service-pool.ts";
 export { Partitioner } from "./groups/partitioner.ts";
 export type { PartitionerOptions, Share } from "./groups/partitioner.ts";
 export { childrenOf } from "./nodes.ts";
-export { hasCode, orNull, pause, unlessAborted } from "./patience.ts";
+export { hasCode, orNull, patiently, pause, unlessAborted } from "./patience.ts";
 export { ReadBacklog } from "./read-backlog.ts";

@@ -2,6 +2,8 @@
  * Our recipes on the same paths as Curator's and kazoo's, on Ensemble and on ZooKeeper servers. A
  * token is valid while its node exists; the checker asks the servers for that at each new holder.
  */
+import { existsSync } from "node:fs";
+import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import {
   Barrier,
@@ -16,6 +18,7 @@ import {
 } from "../../src/index.ts";
 import type { EnsembleClient } from "../../src/index.ts";
 import { inAnySession } from "../../src/recipes/patience.ts";
+import { ScriptSite, UNTIL_FINISHED, whenQueued } from "../integration/support/script-site.ts";
 import { eventually } from "../integration/support/test-ensemble.ts";
 import { freezeProcess } from "../support/freeze-process.ts";
 import { installApacheZooKeeper } from "./support/apache-zookeeper.ts";
@@ -82,6 +85,34 @@ async function drain(queue: Queue): Promise<string[]> {
 
 function sharedWith(layout: (typeof LIBRARIES)[number]): void {
   const ask: RecipePeer["ask"] = (...words) => peers[layout].ask(...words);
+
+  test("shell scripts wait for its holders, and make them wait", async () => {
+    const site = new ScriptSite(group.connectString);
+    const contests = [
+      ["lock", "lock", ""],
+      ["election", "elect", ""],
+      ["semaphore", "lock --holders 2", layout === "curator" ? "/locks" : "-__lock__"],
+    ] as const;
+    const started = contests.map(async ([kind, command, queueSuffix]) => {
+      const path = `/${layout}/script-${kind}`;
+      if (kind === "semaphore") await new Semaphore(client, path, 2, { layout }).acquire();
+      // Holders of a semaphore have left its queue.
+      const whenOneWaits = () => whenQueued(client, path + queueSuffix, queueSuffix === "" ? 2 : 1);
+      await ask(path, "acquire", kind);
+      const script = `${UNTIL_FINISHED}; touch ${kind}`;
+      const run = site.start(`${command} ${path} --layout ${layout}`, script);
+      await whenOneWaits();
+      expect(run.output).toBe("");
+      await ask(path, "release");
+      await run.match(/started/u);
+      const next = ask(path, "acquire", kind).then(() => existsSync(join(site.folder, kind)));
+      await whenOneWaits();
+      return () => Promise.all([run.exit, next, next.then(() => ask(path, "release"))]);
+    });
+    const ends = await Promise.all(started);
+    site.finish();
+    for (const end of ends) expect(await end()).toEqual([0, true, expect.any(String)]);
+  });
 
   test("each item of a queue goes to one consumer", async () => {
     const queue = new Queue(client, `/${layout}/work`, { layout });

@@ -4,7 +4,7 @@
  */
 import { joinPath } from "../../client/index.ts";
 import type { EnsembleClient } from "../../client/index.ts";
-import { contend } from "./contend.ts";
+import { contend, tryToHold } from "./contend.ts";
 import type { AcquireOptions, Contest } from "./contend.ts";
 import type { Hold } from "../hold.ts";
 import { inOrder, latchLayout, lockLayouts } from "./lock-layouts.ts";
@@ -55,6 +55,11 @@ export class Election {
    */
   lead(options: AcquireOptions = {}): Promise<Hold> {
     return contend(this.#contest, options);
+  }
+
+  /** Leads if there is no other candidate; otherwise returns null. Waits only for a server. */
+  tryLead(options: AcquireOptions = {}): Promise<Hold | null> {
+    return tryToHold(this.#contest, options);
   }
 
   /** Runs `work` as the leader, and resigns afterwards. */

@@ -1,0 +1,20 @@
+/** The options that the package's bundle and the single file share. */
+import type { BuildOptions } from "rolldown";
+
+export const programOptions = {
+  // Workers and the watchdog are found by name, beside the code that starts them.
+  input: [
+    "./src/main/ensemble.ts",
+    "./src/main/watchdog.ts",
+    "./src/backup/drill-worker.ts",
+    "./src/server/workers/worker-thread.ts",
+  ],
+  platform: "node",
+  treeshake: {
+    // Of our own code, only `main/` has modules that are imported for their effect.
+    moduleSideEffects: (id, isExternal) => {
+      if (isExternal) return false;
+      return id.includes("/node_modules/") ? undefined : id.includes("/src/main/");
+    },
+  },
+} satisfies BuildOptions;

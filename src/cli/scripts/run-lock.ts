@@ -1,0 +1,16 @@
+/** `ensemble lock`: runs a command while this process holds a lock, or a permit of a semaphore. */
+import { readCount, wrongValue } from "../option-values.ts";
+import { lockContest, semaphoreContest } from "./contests.ts";
+import type { LockFlags, ScriptCall, ScriptDeps } from "./script-deps.ts";
+import { ScriptRun } from "./script-run.ts";
+
+export async function runLock(call: ScriptCall<LockFlags>, deps: ScriptDeps): Promise<void> {
+  const { path, flags } = call;
+  const holders = readCount("--holders", flags.holders);
+  if (holders === 0) throw wrongValue("--holders", flags.holders, "at least 1");
+  await ScriptRun.carryOut(call, deps, async (run) => {
+    const options = { id: run.id, layout: flags.layout, holders };
+    const contestOf = holders === 1 ? lockContest : semaphoreContest;
+    return run.use(await run.acquire(contestOf(run.client, path, options)));
+  });
+}

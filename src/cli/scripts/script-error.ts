@@ -1,0 +1,69 @@
+/**
+ * The failures of `lock`, `elect` and `run-once` themselves. Their exit codes are those of
+ * `timeout`, so that a script can tell them from the codes of its own command.
+ */
+import { errnoOf } from "../../base/index.ts";
+import { hasCode } from "../../recipes/index.ts";
+import type { Outcome } from "../../watchdog/index.ts";
+import { CommandError } from "../output/command-error.ts";
+
+const exitCodes = { timedOut: 124, failed: 125, cannotRun: 126, notFound: 127 } as const;
+
+export class ScriptError extends Error {
+  override readonly name = "ScriptError";
+  readonly code: keyof typeof exitCodes;
+  readonly exitCode: number;
+
+  constructor(code: keyof typeof exitCodes, message: string, options?: ErrorOptions) {
+    super(message, options);
+    this.code = code;
+    this.exitCode = exitCodes[code];
+  }
+
+  /** Gives the code 125 to failures of servers and files. Errors of usage and bugs stay. */
+  static from(error: unknown): unknown {
+    const code = errnoOf(error);
+    if (!(error instanceof Error) || code === undefined || code.startsWith("ERR_")) return error;
+    if (error instanceof ScriptError || error instanceof CommandError) return error;
+    return code === "usage" ? error : new ScriptError("failed", error.message, { cause: error });
+  }
+}
+
+/**
+ * Returns the exit code of a command that ran to its end.
+ *
+ * @param loss why the hold has ended, if it has.
+ * @throws ScriptError if the command did not start, or was stopped.
+ */
+export function exitCodeOfOutcome(
+  outcome: Outcome,
+  { path, program, loss }: { path: string; program: string; loss: unknown },
+): number {
+  switch (outcome.kind) {
+    case "exited":
+      return outcome.exitCode;
+    case "stopped":
+      throw new ScriptError("failed", `${describeLoss(path, loss)}. '${program}' was stopped`);
+    case "unguarded":
+      throw new ScriptError("failed", `The watchdog's process died. '${program}' was stopped`);
+    case "notStarted":
+      throw startFailure(program, outcome.errno);
+  }
+}
+
+/** Returns a sentence about a hold that has ended, or whose lease was not renewed in time. */
+export function describeLoss(path: string, loss: unknown): string {
+  const reason = hasCode(loss, "noNode")
+    ? "somebody deleted this holder's node"
+    : "the session was not confirmed in time (no server served, or this process was paused)";
+  return `Lost '${path}': ${reason}`;
+}
+
+function startFailure(program: string, errno: string): ScriptError {
+  if (errno === "ENOENT") {
+    const hint = program.includes(" ") ? "; for a line of shell, write: -- sh -c '…'" : "";
+    return new ScriptError("notFound", `Cannot run '${program}': not found${hint}`);
+  }
+  const reason = errno === "EACCES" ? "it is not an executable file" : `the system says ${errno}`;
+  return new ScriptError("cannotRun", `Cannot run '${program}': ${reason}`);
+}

@@ -1,0 +1,25 @@
+/**
+ * The process that `ensemble lock` starts as the parent of a command. It loads little, and ends
+ * when the command's process group is empty.
+ */
+import { Watchdog } from "../watchdog/index.ts";
+import type { Order, Report } from "../watchdog/index.ts";
+
+// `pkill node` and `pkill -f ensemble` must leave somebody who stops the command.
+process.title = "lock-watchdog";
+// A service manager signals all processes of a service at once.
+for (const signal of ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT", "SIGUSR1", "SIGUSR2"]) {
+  process.on(signal, () => undefined);
+}
+
+function report(message: Report): void {
+  // The callback also takes the error of a holder that is gone.
+  process.send?.(message, () => {
+    if (message.type === "ended") process.exit(0);
+  });
+}
+
+const watchdog = new Watchdog(report);
+process.on("message", (order: Order) => watchdog.obey(order));
+process.on("disconnect", () => watchdog.holderIsGone());
+report({ type: "ready" });
