@@ -1,0 +1,27 @@
+/** Takes the place of `src/main/installation.ts` in the single file. */
+import { existsSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { createFolder, writeAtomically } from "../../src/files/index.ts";
+import type * as installed from "../../src/main/installation.ts";
+
+/** The build fills these in. */
+declare const MANIFEST: installed.Manifest;
+declare const QUICKSTART: string;
+
+export const manifest = MANIFEST;
+
+export const commandOf: typeof installed.commandOf = (program, nodeFlags = []) => {
+  const file = dirname(fileURLToPath(import.meta.url));
+  if (program !== "ensemble") return [process.execPath, ...nodeFlags, file, `--part=${program}.js`];
+  // `node ensemble.mjs` skips the first line of the file, which has this flag.
+  return [process.execPath, "--max-semi-space-size=8", ...nodeFlags, file];
+};
+
+/** Writes the file beside the data, where the user can edit it. An edited one stays. */
+export function quickstartFile(dataFolder = "data"): string {
+  const file = join(dataFolder, "quickstart.yaml");
+  createFolder(dataFolder);
+  if (!existsSync(file)) writeAtomically(file, QUICKSTART);
+  return file;
+}
