@@ -29,8 +29,6 @@ const DIRECTORY_SIZE = 1000;
 /** Several sessions build a tree, so that the server never waits for the next requests. */
 const BUILDERS = 4;
 const CREATES_PER_MULTI = 100;
-/** Several times `snapCount`, so that the writes pay for their snapshots. */
-const NODE_OPERATIONS = 300_000;
 const WATCHERS_MAX = 100;
 const WATCHED_NODES_MAX = 10_000;
 const WATCHES_MS = 1000;
@@ -95,9 +93,11 @@ async function measureNodes(subject: Subject, size: number): Promise<Figures> {
   const sessions = await openSessions(subject.addresses, BUILDERS);
   const session = sessions[0]!;
   const create = (await subject.fullCost(() => buildTree(sessions, size))) / size;
+  // Several intervals between snapshots, so that the writes pay their share.
+  const count = 0.3 * Math.max(size, 1e6);
   const costOf = async (encode: (path: string) => Buffer): Promise<number> => {
-    const work = () => session.succeedAll(NODE_OPERATIONS, () => encode(treePath(randomInt(size))));
-    return (await subject.fullCost(work)) / NODE_OPERATIONS;
+    const work = () => session.succeedAll(count, () => encode(treePath(randomInt(size))));
+    return (await subject.fullCost(work)) / count;
   };
   // A multi reports failures in its body. These reads fail if nodes are missing.
   const read = await costOf((path) => encodeGetData(1, path));

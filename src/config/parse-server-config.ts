@@ -156,6 +156,7 @@ function readDisk(values: ConfigValues, dataDir: string, warnings: string[]) {
     dbAutocreate: values.boolean("db.autocreate"),
     snapshotTrustEmpty: values.boolean("snapshot.trust.empty"),
     snapCount: values.integer("snapCount"),
+    snapCountGrows: !values.has("snapCount"),
     snapSizeLimitKb: values.integer("snapSizeLimitInKb"),
     snapshotCompression: readCompression(values, warnings),
     diskEncryption: readDiskEncryption(values),

@@ -138,6 +138,8 @@ export interface ServerConfig {
    * @default 100000
    */
   readonly snapCount: number;
+  /** Whether large trees get fewer snapshots. True unless `snapCount` is set. */
+  readonly snapCountGrows: boolean;
   /**
    * Largest size of the log between two snapshots, in KiB; 0 or less is unlimited. The actual size
    * is random, at least half of this.

@@ -1,7 +1,7 @@
 /** Creates a server's copy of the replicated state from its configuration and its disk. */
 import type { LookupFunction } from "node:net";
 import { seededRandom } from "../base/index.ts";
-import type { Clock, Random } from "../base/index.ts";
+import type { Clock } from "../base/index.ts";
 import type { Logger } from "../observe/index.ts";
 import type { Storage } from "../storage/index.ts";
 import type { PrepareOptions, ReconfigGate } from "../tree/index.ts";
@@ -19,7 +19,7 @@ import type { EnsembleView } from "./reconfig/index.ts";
 import { Replica } from "./replica/replica.ts";
 import { createNodeLimits } from "./limits/index.ts";
 import type { RequestProcessor } from "./requests/request-processor.ts";
-import type { SnapshotInterval } from "./replica/snapshot-writer.ts";
+import { snapshotInterval } from "./replica/snapshot-interval.ts";
 
 export interface CreateReplicaOptions {
   readonly config: ServerConfig;
@@ -89,7 +89,7 @@ export function createReplica(options: CreateReplicaOptions, processor: RequestP
         ...prepareOptions(config, createReconfigGate(config, peer)),
         limits: createNodeLimits(config, options.quotaReport, frameLimits),
       },
-      snapshotEvery: () => snapshotInterval(config, random),
+      snapshotEvery: (nodeCount) => snapshotInterval(config, random, nodeCount),
       snapshotSizeFactor: config.snapshotSizeFactor,
       diskStallLimitMs: config.diskStallLimitMs,
       purges: config.autopurgeEnabled,
@@ -97,19 +97,6 @@ export function createReplica(options: CreateReplicaOptions, processor: RequestP
     },
     processor,
   );
-}
-
-/**
- * Returns a random share of the configured interval, from half to all of it, so that the servers do
- * not all write snapshots at the same time.
- */
-function snapshotInterval(config: ServerConfig, random: Random): SnapshotInterval {
-  const { snapCount, snapSizeLimitKb } = config;
-  const share = 0.5 + random.next() / 2;
-  return {
-    transactions: Math.ceil(share * snapCount),
-    bytes: snapSizeLimitKb > 0 ? share * snapSizeLimitKb * 1024 : Infinity,
-  };
 }
 
 function prepareOptions(config: ServerConfig, reconfig: ReconfigGate): PrepareOptions {

@@ -126,7 +126,9 @@ export const DISK_KEYS: readonly ConfigKey[] = [
     default: "100000",
     unit: "transactions",
     min: 2,
-    doc: "Transactions between snapshots, randomised from half of it.",
+    doc:
+      "Transactions between snapshots, randomised from half of it. If it is not set, a tree of " +
+      "more than a million nodes gets a tenth of their number.",
   },
   {
     name: "snapSizeLimitInKb",

@@ -11,7 +11,7 @@ import type { PeerTransport } from "../peers/peer-transport.ts";
 import type { Endpoint } from "../net/endpoint.ts";
 import type { LearnerEndpoints } from "../peers/learner-ports.ts";
 import type { ReplicatedTreeOptions } from "./replicated-tree.ts";
-import type { SnapshotInterval } from "./snapshot-writer.ts";
+import type { SnapshotInterval } from "./snapshot-interval.ts";
 
 /** Callbacks to the layer of clients and sessions. */
 export interface ReplicaListener {
@@ -45,7 +45,7 @@ export interface ReplicaOptions extends ReplicatedTreeOptions, LearnerEndpoints 
   /** Learners get the log instead of a snapshot up to this multiple of the snapshot's size. */
   readonly snapshotSizeFactor: number;
   /** Returns how much log may be written before the next snapshot. */
-  readonly snapshotEvery: () => SnapshotInterval;
+  readonly snapshotEvery: (nodeCount: number) => SnapshotInterval;
   /** A leader steps down when a single sync of its disk takes this long. */
   readonly diskStallLimitMs: number;
   /** Whether snapshots and logs that are no longer needed are removed. */

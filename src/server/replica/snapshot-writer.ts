@@ -10,14 +10,8 @@ import type { SnapshotDigest, Storage } from "../../storage/index.ts";
 import { DIGEST_VERSION } from "../../tree/index.ts";
 import type { DataTree } from "../../tree/index.ts";
 import { formatHex, lendSnapshotBody } from "../../wire/index.ts";
+import type { SnapshotInterval } from "./snapshot-interval.ts";
 import type { SnapshotReceipt } from "./snapshot-receipt.ts";
-
-/** The most log between two snapshots. */
-export interface SnapshotInterval {
-  readonly transactions: number;
-  /** Bytes of the transactions' payloads; Infinity for no limit. */
-  readonly bytes: number;
-}
 
 export interface SnapshotWriterOptions {
   readonly storage: Storage;
@@ -26,7 +20,7 @@ export interface SnapshotWriterOptions {
    * Returns how much log may be written before the next snapshot; called each time, so that servers
    * differ.
    */
-  readonly every: () => SnapshotInterval;
+  readonly every: (nodeCount: number) => SnapshotInterval;
   readonly rollLog: () => void;
   /** Whether old files are removed after a snapshot. */
   readonly purges: boolean;
@@ -61,7 +55,7 @@ export class SnapshotWriter {
 
   constructor(options: SnapshotWriterOptions) {
     this.#options = options;
-    this.#beginInterval();
+    this.#beginInterval(0);
   }
 
   /** Counts a transaction that was applied to `tree`, and starts a snapshot when one is due. */
@@ -71,7 +65,7 @@ export class SnapshotWriter {
     this.#owedBytes += payloadBytes * BYTES_PER_LOG_BYTE;
     if (this.#transactionsLeft > 0 && this.#bytesLeft > 0) return;
     if (this.#running !== undefined) return;
-    this.#beginInterval();
+    this.#beginInterval(tree.nodeCount);
     this.#running = this.#write(tree).finally(() => {
       this.#running = undefined;
     });
@@ -83,7 +77,7 @@ export class SnapshotWriter {
    */
   async take(tree: DataTree): Promise<bigint> {
     while (this.#running !== undefined) await this.#running;
-    this.#beginInterval();
+    this.#beginInterval(tree.nodeCount);
     const zxid = tree.lastProcessedZxid;
     const writing = this.#writeDown(tree);
     // The caller gets the error of a failed snapshot; others only wait for the end.
@@ -109,7 +103,7 @@ export class SnapshotWriter {
       lastProcessedZxid: receipt.zxid,
       digest: () => (receipt.tree === undefined ? null : treeDigestRecord(receipt.tree)),
     });
-    this.#beginInterval();
+    this.#beginInterval(receipt.tree?.nodeCount ?? 0);
   }
 
   /** Resolves when no snapshot is being written. */
@@ -117,8 +111,8 @@ export class SnapshotWriter {
     await this.#running;
   }
 
-  #beginInterval(): void {
-    const { transactions, bytes } = this.#options.every();
+  #beginInterval(nodeCount: number): void {
+    const { transactions, bytes } = this.#options.every(nodeCount);
     this.#transactionsLeft = transactions;
     this.#bytesLeft = bytes;
   }
