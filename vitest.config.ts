@@ -18,6 +18,9 @@ const MINUTE_MS = 60_000;
 /** Polls wait for something to happen; they do not measure how soon. */
 const expect = { poll: { timeout: 15_000 } };
 
+/** A failure's first line is all that the sum of a CI run shows, so it must contain the values. */
+const chaiConfig = { truncateThreshold: 2000 };
+
 const chosen = process.argv.flatMap((argument, index, all) => {
   if (argument === "--project") return all[index + 1] ?? [];
   return argument.startsWith("--project=") ? argument.slice("--project=".length) : [];
@@ -34,6 +37,7 @@ function suite(name: string, order: number): TestProjectInlineConfiguration {
     test: {
       name,
       expect,
+      chaiConfig,
       include: [`test/${name}/**/*.test.ts`],
       testTimeout: 5 * MINUTE_MS,
       hookTimeout: 2 * MINUTE_MS,
