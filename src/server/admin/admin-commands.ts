@@ -57,7 +57,7 @@ export class AdminCommands {
       ...settingsCommands,
       ...trafficCommands,
       ...createTlsCommands(),
-      ...createHostCommands(facts.clock),
+      ...createHostCommands(facts),
       ...createSnapshotCommands(facts.config.admin, facts.clock, logger),
     ];
     for (const command of this.#commands) {

@@ -3,12 +3,11 @@
  * settings, also while it does not serve. ZooKeeper has no such command.
  */
 import { getHeapStatistics } from "node:v8";
-import type { Clock } from "../../base/index.ts";
 import { quorumConfigOf, showEntry } from "../../config/index.ts";
 import { formatQuorumConfig } from "../../wire/index.ts";
 import { HiccupWatch, readHost } from "../host/index.ts";
 import type { HostReport } from "../host/index.ts";
-import type { AdminCommand, CommandContext, CommandResult } from "./admin-command.ts";
+import type { AdminCommand, CommandResult } from "./admin-command.ts";
 import type { ServerFacts } from "./server-facts.ts";
 
 /** The answer. In JSON, its names are in snake case like those of other commands. */
@@ -34,11 +33,12 @@ export interface HostAnswer {
   readonly warnings: string[];
 }
 
-export function createHostCommands(clock: Clock): AdminCommand[] {
-  const watch = HiccupWatch.start(clock);
+export function createHostCommands(facts: ServerFacts): AdminCommand[] {
+  const { clock } = facts;
+  const watch = HiccupWatch.start(clock, () => facts.mode !== null);
   // Callers at the same time share one round of lookups and probes.
   let reading: Promise<HostReport> | undefined;
-  const run = async ({ facts }: CommandContext): Promise<CommandResult> => {
+  const run = async (): Promise<CommandResult> => {
     const askedAtMs = clock.wallMs();
     const { config, sid, settings } = facts;
     const members = config.replicated

@@ -22,20 +22,24 @@ class Worst {
 
 export class HiccupWatch {
   readonly #clock: Clock;
+  readonly #isServing: () => boolean;
   readonly #pause = new Worst();
   readonly #jump = new Worst();
+  #wasServing = false;
   #lastMs: number;
   #offsetMs: number;
 
-  constructor(clock: Clock) {
+  /** @param isServing - pauses count only while it holds, because a start has long ones. */
+  constructor(clock: Clock, isServing: () => boolean) {
+    this.#isServing = isServing;
     this.#clock = clock;
     this.#lastMs = clock.monotonicMs();
     this.#offsetMs = clock.wallMs() - this.#lastMs;
   }
 
   /** Starts a watch that lasts as long as the process, and does not keep it alive. */
-  static start(clock: Clock): HiccupWatch {
-    const watch = new HiccupWatch(clock);
+  static start(clock: Clock, isServing: () => boolean): HiccupWatch {
+    const watch = new HiccupWatch(clock, isServing);
     setInterval(() => watch.look(), EVERY_MS).unref();
     return watch;
   }
@@ -53,8 +57,9 @@ export class HiccupWatch {
   look(): void {
     const nowMs = this.#clock.monotonicMs();
     const offsetMs = this.#clock.wallMs() - nowMs;
-    this.#pause.add(Math.max(0, nowMs - this.#lastMs - EVERY_MS), nowMs);
+    this.#pause.add(this.#wasServing ? Math.max(0, nowMs - this.#lastMs - EVERY_MS) : 0, nowMs);
     this.#jump.add(offsetMs - this.#offsetMs, nowMs);
+    this.#wasServing = this.#isServing();
     this.#lastMs = nowMs;
     this.#offsetMs = offsetMs;
   }

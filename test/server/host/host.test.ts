@@ -39,14 +39,18 @@ test("readFolders() follows links, and describes a folder that does not exist ye
 
 test("HiccupWatch tells pauses from jumps, and forgets both after an hour", () => {
   let [monotonicMs, wallMs] = [0, NOW_MS];
-  const watch = new HiccupWatch({ monotonicMs: () => monotonicMs, wallMs: () => wallMs });
+  const watch = new HiccupWatch(
+    { monotonicMs: () => monotonicMs, wallMs: () => wallMs },
+    () => true,
+  );
   const pass = (ms: number, jumpMs = 0): number[] => {
     monotonicMs += ms;
     wallMs += ms + jumpMs;
     watch.look();
     return [watch.pauseMs, watch.clockJumpMs];
   };
-  expect(pass(500)).toEqual([0, 0]);
+  // The server did not serve before the first look.
+  expect(pass(9000)).toEqual([0, 0]);
   expect(pass(3500)).toEqual([3000, 0]);
   expect(pass(500, -7000)).toEqual([3000, -7000]);
   for (let count = 0; count < 7190; count++) pass(500);
