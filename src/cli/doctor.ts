@@ -20,7 +20,7 @@ export function registerDoctor(program: Command, deps: CommandDeps): void {
       "a Java system property that the file's server gets, like SERVER_JVMFLAGS and JVMFLAGS",
       (text: string, before?: readonly string[]) => [...(before ?? []), text],
     );
-  addServerOptions(command, { timeoutMs: 3000 }).action(
+  addServerOptions(command, { timeoutMs: 5000 }).action(
     async (file: string | undefined, flags: RunDoctorFlags) => {
       const { runDoctor } = await import("./doctor/run-doctor.ts");
       const hasServers = file === undefined || command.getOptionValueSource("server") === "cli";
@@ -31,7 +31,7 @@ export function registerDoctor(program: Command, deps: CommandDeps): void {
     command,
     ["doctor zoo.cfg", "before the start: the file and this machine"],
     ["doctor -s zk1:2181,zk2:2181,zk3:2181", "a running ensemble"],
-    ["doctor -s zk1:2181 --admin-port 8080", "Apache ZooKeeper, with its settings"],
+    ["doctor -s zk1:2181 --admin-port 8080", "Apache ZooKeeper, with its admin server"],
     ["doctor --strict --skip voters --json", "in a script: exit code 1 for any finding"],
   );
 }

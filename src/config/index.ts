@@ -27,7 +27,7 @@ export { parseQuorumTls } from "./quorum-tls-settings.ts";
 export type { ConnectionThrottleSettings, LiveSettings, SessionWeights } from "./live-settings.ts";
 export type { AdminConfig, RequestLimitSettings, ServerConfig } from "./server-config.ts";
 export { showEntry } from "./shown-entries.ts";
-export { surveySettings } from "./survey-settings.ts";
+export { surveyProperties, surveySettings } from "./survey-settings.ts";
 export type {
   FileSetting,
   HttpsSettings,

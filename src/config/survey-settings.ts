@@ -4,7 +4,7 @@
  */
 import { ConfigError } from "./config-error.ts";
 import { ConfigValues } from "./config-values.ts";
-import { findExactKey } from "./keys/index.ts";
+import { findConfigKey, findExactKey, suggestConfigKey } from "./keys/index.ts";
 import { parseProperties } from "./properties.ts";
 import type { Property } from "./properties.ts";
 import type { ServerConfig } from "./server-config.ts";
@@ -12,6 +12,7 @@ import { sortEntries } from "./sort-entries.ts";
 import { warnOfWrongWords } from "./warn-of-settings.ts";
 
 const FILE = "zoo.cfg";
+const MEMBER_KEY = /^zookeeper\.(server|group|weight)\./u;
 
 /**
  * @param text - the content of the server's file.
@@ -24,16 +25,41 @@ export function surveySettings(
   properties: ReadonlyMap<string, string> = new Map(),
 ): Pick<ServerConfig, "settings" | "warnings"> {
   const lines = parseProperties(text, FILE).filter((line) => isAccepted([line], []));
-  const flags = Array.from(properties, ([key, value]) => ({ key, value, line: 0, origin: "-D" }));
-  const accepted = flags.filter((flag) => isAccepted([], [flag]));
   const { values, warnings } = sort(lines, []);
   warnOfWrongWords(values, warnings);
   // Ensemble reads two keys from lines that ZooKeeper takes from its command line only.
   const effective = lines.filter(({ key }) => findExactKey(key)?.from !== "jvm");
   return {
-    settings: sort(effective, accepted).values.texts(),
+    settings: sort(effective, acceptedFlags(properties)).values.texts(),
     warnings: warnings.map((warning) => warning.replace("counts here, but", "has no effect:")),
   };
+}
+
+/**
+ * Reads the settings of a server that tells only its system properties. They lack the keys that
+ * ZooKeeper reads from lines, but include the lines that it does not know, with its prefix.
+ */
+export function surveyProperties(
+  properties: ReadonlyMap<string, string>,
+): Pick<ServerConfig, "settings" | "warnings"> {
+  const flags = acceptedFlags(properties).filter(({ key }) => !MEMBER_KEY.test(key));
+  const known = flags.filter(({ key }) => findConfigKey(key) !== null);
+  const { values, warnings } = sort([], known);
+  warnOfWrongWords(values, warnings);
+  for (const flag of flags) {
+    const isUnknown = flag.key.startsWith("zookeeper.") && !known.includes(flag);
+    const meant = isUnknown ? suggestConfigKey(flag.key) : null;
+    if (meant === null) continue;
+    warnings.push(`${values.describe(flag)}: unknown key is ignored; did you mean '${meant}'?`);
+  }
+  // Nothing tells whether a property comes from a line or from a flag.
+  const plain = warnings.map((text) => text.replace(/^: -D(zookeeper\.)?/u, ""));
+  return { settings: values.texts(), warnings: plain };
+}
+
+function acceptedFlags(properties: ReadonlyMap<string, string>): Property[] {
+  const flags = Array.from(properties, ([key, value]) => ({ key, value, line: 0, origin: "" }));
+  return flags.filter((flag) => isAccepted([], [flag]));
 }
 
 function sort(lines: readonly Property[], properties: readonly Property[]) {

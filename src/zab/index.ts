@@ -10,7 +10,7 @@ export type { ReconfigProblem } from "./leader-reconfig.ts";
 export { Peer } from "./peer.ts";
 export { defaultTiming } from "./peer-options.ts";
 export type { PeerOptions } from "./peer-options.ts";
-export { VOTERS_MAX, Voters, bitCount, majorityRule } from "./quorum.ts";
+export { bitCount, majorityRule } from "./quorum.ts";
 export type { QuorumRule } from "./quorum.ts";
 export { isEmptyReady } from "./ready.ts";
 export type {

@@ -38,6 +38,8 @@ export interface Subject {
   /** Null for a standalone server. */
   readonly members: Known<QuorumConfig | null>;
   readonly settings: Known<Settings>;
+  /** The part of the settings that a ZooKeeper server in a quorum tells: its system properties. */
+  readonly properties?: Settings | undefined;
   readonly host: Known<HostReport>;
   readonly syncs: Known<Syncs>;
   /** Known only on Kubernetes. */

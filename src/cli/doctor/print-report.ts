@@ -1,6 +1,6 @@
 /** Prints a report for people: the service first, then errors, warnings, and what is not known. */
 import type { Paint } from "../output/output.ts";
-import { escapeForTerminal } from "../output/terminal-text.ts";
+import { escapeLine } from "../output/terminal-text.ts";
 import type { Finding } from "./check.ts";
 import type { CheckResult, Report } from "./judge.ts";
 
@@ -25,9 +25,9 @@ function printFinding({ check, docs }: CheckResult, finding: Finding, paint: Pai
   const { kind, servers, problem, cure } = finding;
   const mark = kind === "error" ? paint("bad", "✗ error") : paint("warning", "! warning");
   return [
-    `${mark}  ${paint("strong", check)}  ${safe(servers.join(", ")) || "the ensemble"}`,
-    `${INDENT}${safe(problem)}.`,
-    `${INDENT}Cure: ${safe(cure)}. ${paint("weak", `→ ${docs}`)}`,
+    `${mark}  ${paint("strong", check)}  ${escapeLine(servers.join(", ")) || "the ensemble"}`,
+    INDENT + sentence(problem),
+    `${INDENT}Cure: ${sentence(cure)} ${paint("weak", `→ ${docs}`)}`,
   ];
 }
 
@@ -42,8 +42,8 @@ function printGaps(checks: readonly CheckResult[], paint: Paint): string[] {
     const where = servers.length === 0 ? "" : `${servers.join(", ")}: `;
     return [
       `${paint("weak", "- not checked")}  ${group.map(({ check }) => check).join(", ")}`,
-      `${INDENT}${safe(where + reason)}.`,
-      `${INDENT}To check: ${safe(remedy)}.`,
+      INDENT + sentence(where + reason),
+      `${INDENT}To check: ${sentence(remedy)}`,
     ];
   });
 }
@@ -70,10 +70,10 @@ function summarise({ state, errors, warnings, examined, checks }: Report, paint:
   ];
   const tone = ({ down: "bad", error: "bad", warning: "warning", ok: "good" } as const)[state];
   const verdict = paint(tone, state === "down" ? `DOWN: ${found}` : found);
-  return `${verdict}; ${rest.join(", ")} (${safe(examined.join(", "))})`;
+  return `${verdict}; ${rest.join(", ")} (${escapeLine(examined.join(", "))})`;
 }
 
-/** Servers and files choose parts of these texts. */
-function safe(text: string): string {
-  return escapeForTerminal(Buffer.from(text)).replaceAll("\n", "\\n");
+/** Servers and files choose parts of these texts, so they are escaped. */
+function sentence(text: string): string {
+  return escapeLine(/[.?…]$/u.test(text) ? text : `${text}.`);
 }

@@ -1,14 +1,19 @@
 /** Interprets the settings and the list of members, for the checks. */
 import { WILDCARD_HOSTS, findConfigKey } from "../../config/index.ts";
 import type { QuorumConfig, ServerSpec } from "../../wire/index.ts";
-import { VOTERS_MAX, Voters, membershipOf } from "../../zab/index.ts";
+import { failuresToStop } from "../status/quorum-margin.ts";
 import { isLoopback } from "./addresses.ts";
 import { optional } from "./check.ts";
-import type { Settings, Subject } from "./facts.ts";
+import type { Known, Settings, Subject } from "./facts.ts";
 
 /** Returns the text of a key, or its default; empty if it has none. */
 export function textOf({ texts }: Settings, key: string): string {
   return texts.get(key) ?? findConfigKey(key)?.default ?? "";
+}
+
+/** Returns settings that are complete only for the keys that are system properties in ZooKeeper. */
+export function propertiesOf({ properties, settings }: Subject): Known<Settings> {
+  return properties ?? settings;
 }
 
 export function isOn(settings: Settings, key: string): boolean {
@@ -54,19 +59,15 @@ export function isTrial(subject: Subject): boolean {
 }
 
 export function votersOf(members: QuorumConfig): number[] {
-  return membershipOf(members).voters.map(Number);
+  return [...members.servers.values()].flatMap(({ sid, role }) =>
+    role === "participant" ? Number(sid) : [],
+  );
 }
 
 /** Whether these servers can serve without the others. It respects groups and weights. */
 export function isQuorum(members: QuorumConfig, ids: readonly number[]): boolean {
-  const membership = membershipOf(members);
-  const count = membership.voters.length;
-  if (count === 0 || count > VOTERS_MAX) {
-    return votersOf(members).filter((id) => ids.includes(id)).length * 2 > count;
-  }
-  const voters = new Voters([membership]);
-  const mask = ids.reduce((bits, id) => bits | voters.bit(BigInt(id)), 0);
-  return voters.isQuorum(mask, "election");
+  const votes = votersOf(members).map((id) => ({ id, isUp: ids.includes(id) }));
+  return failuresToStop(votes, members) > 0;
 }
 
 /** Returns "server 1" or "servers 1, 2". */

@@ -45,7 +45,7 @@ test("a lost quorum is the first line, whatever checks are chosen", () => {
     "✗ error  service  the ensemble",
     "    The ensemble does not serve: it has no quorum. Running: 1 of 3 voters.",
   ]);
-  expect(lines.at(-1)).toMatch(/^DOWN: 3 errors.* 14 skipped/u);
+  expect(lines.at(-1)).toMatch(/^DOWN: 4 errors.* 14 skipped/u);
   expect(textOf(running({ all: dead }))[1]).toBe("    The ensemble is down: no server answers.");
 });
 
@@ -59,7 +59,7 @@ test("--verbose lists the checks that have passed or were skipped", () => {
 test("text from servers cannot control the terminal", () => {
   const path = "/a\u001B[2J\nb";
   const facts = running({}, { largest: [{ path, kind: "data", bytes: 1e6, children: 0 }] });
-  expect(textOf(facts)[1]).toContain(String.raw`/a\x1b[2J\nb`);
+  expect(textOf(facts)[1]).toContain(String.raw`/a\x1b[2J\x0ab`);
 });
 
 test.each([

@@ -2,7 +2,7 @@
 import { eachServer, error, given, optional, warning } from "../check.ts";
 import type { Check, Outcome } from "../check.ts";
 import type { Connections, ServerFacts } from "../facts.ts";
-import { textOf } from "../settings.ts";
+import { propertiesOf, textOf } from "../settings.ts";
 
 const WARNING_SHARE = 0.8;
 
@@ -26,7 +26,7 @@ function judgeConnections(server: ServerFacts, counts: Connections): Outcome[] {
     const cure = "Raise maxClientCnxns for a proxy or NAT. Otherwise find the client that leaks";
     return judgeUse(server, [count, perAddressMax], problem, cure);
   });
-  const settings = optional(server.settings);
+  const settings = optional(propertiesOf(server));
   const totalMax = settings ? Number(textOf(settings, "maxCnxns")) : 0;
   const total = [...byAddress.values()].reduce((sum, count) => sum + count, 0);
   const problem = `Clients have ${total} of ${totalMax} connections (maxCnxns)`;

@@ -12,6 +12,8 @@ const STALL_MS = 1000;
 /** The syncs that a mean needs, and those that a 99th percentile needs. */
 const MEAN_COUNT_MIN = 5;
 const P99_COUNT_MIN = 100;
+/** The first syncs of a server also create files. Fewer syncs must be so slow to count. */
+const CLEAR_MS = 50;
 
 const TOO_FEW = new Missing(
   "the server has hardly written yet",
@@ -30,7 +32,8 @@ export const diskSlow: Check = {
 function judge(subject: Subject, syncs: Syncs, all: readonly Subject[]): Outcome[] {
   const { what, ms } = typicalOf(syncs);
   const isStalled = syncs.maxMs > STALL_MS && (syncs.p99Ms === null || syncs.count < P99_COUNT_MIN);
-  if (syncs.count < MEAN_COUNT_MIN && !isStalled) return [gap(subject, TOO_FEW)];
+  const isUnclear = syncs.count < P99_COUNT_MIN && ms > WARNING_MS && ms < CLEAR_MS;
+  if ((syncs.count < MEAN_COUNT_MIN || isUnclear) && !isStalled) return [gap(subject, TOO_FEW)];
   const cure = `Put dataLogDir on an SSD that nothing else writes to${describeSharing(subject)}`;
   if (ms <= WARNING_MS) {
     const problem = `The slowest sync of the log took ${formatDuration(syncs.maxMs)}`;

@@ -4,7 +4,7 @@ import { error, gap, given, optional, subjectsOf, warning } from "../check.ts";
 import type { Check, Outcome } from "../check.ts";
 import { Missing } from "../facts.ts";
 import type { Facts, FileFacts, Known, ServerFacts, Settings, Subject } from "../facts.ts";
-import { clientPortsOf, isOn, textOf } from "../settings.ts";
+import { clientPortsOf, isOn, propertiesOf, textOf } from "../settings.ts";
 
 export const openDoor: Check = {
   name: "open-door",
@@ -13,7 +13,7 @@ export const openDoor: Check = {
     ...(facts.file === null ? [] : judgeFile(facts.file, facts)),
     ...facts.servers.flatMap((server) => judgeServer(server, facts)),
     ...subjectsOf(facts).flatMap((subject) =>
-      given(subject, subject.settings, (settings) => judgeSuperUser(subject, settings)),
+      given(subject, propertiesOf(subject), (settings) => judgeSuperUser(subject, settings)),
     ),
   ],
 };
@@ -41,7 +41,7 @@ function judgeRoot(
   clients: readonly string[] = [],
 ): Outcome[] {
   const [address, client] = [addresses.find(isPublic), clients.find(isPublic)];
-  const settings = optional(subject.settings);
+  const settings = optional(propertiesOf(subject));
   if ((address ?? client) === undefined) return [];
   if (settings !== undefined && demandsProof(subject, settings)) return [];
   const where =
@@ -75,7 +75,8 @@ function demandsProof(subject: Subject, settings: Settings): boolean {
   if (isOn(settings, "enforce.auth.enabled") && !/\b(ip|digest)\b/u.test(schemes)) return true;
   const needsCertificate =
     (settings.texts.get("ssl.clientAuth") ?? "need").toLowerCase() === "need";
-  return needsCertificate && !hasPlainDoor(subject, settings);
+  const whole = optional(subject.settings);
+  return needsCertificate && whole !== undefined && !hasPlainDoor(subject, whole);
 }
 
 function hasPlainDoor(subject: Subject, settings: Settings): boolean {
@@ -85,10 +86,11 @@ function hasPlainDoor(subject: Subject, settings: Settings): boolean {
 }
 
 function judgeSuperUser(subject: Subject, settings: Settings): Outcome[] {
-  const hasSuperUser = settings.texts.has("DigestAuthenticationProvider.superDigest");
-  if (!hasSuperUser || !hasPlainDoor(subject, settings)) return [];
+  if (!settings.texts.has("DigestAuthenticationProvider.superDigest")) return [];
   const problem =
     "superDigest is set, and clients may connect without TLS: its password is exposed";
   const cure = "Move clients to secureClientPort, and bind clientPort to loopback";
-  return [warning(subject, problem, cure)];
+  return given(subject, subject.settings, (whole) =>
+    hasPlainDoor(subject, whole) ? [warning(subject, problem, cure)] : [],
+  );
 }

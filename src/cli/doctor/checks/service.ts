@@ -1,4 +1,5 @@
 /** Finds an ensemble that does not serve, and members that are down. It always runs, and first. */
+import { problemOfCause, rankOf, stepFor } from "../../status/problems.ts";
 import { Missing } from "../facts.ts";
 import type { Facts, ServerFacts } from "../facts.ts";
 import { error, gap, optional } from "../check.ts";
@@ -15,15 +16,6 @@ export const UNADDRESSED = new Missing(
   "the list of members has no client port for it",
   "name all servers with --server",
 );
-
-const cures: Readonly<Record<string, string>> = {
-  connectionRefused: "Start the server, or correct the port. If it stops again, read its log",
-  unknownHost: "Correct the name, or add it to the DNS",
-  unreachable: "Check that the machine runs, and that no firewall drops the client port",
-  silent: "Check that the port is the server's. If so, it is frozen or overloaded: restart it",
-  closed: "Use --tls for a TLS port. Otherwise this address may have used up maxClientCnxns",
-  tlsFailed: "Check --tls-ca, --tls-cert and --tls-server-name",
-};
 
 /** Whether servers were asked, and none of them accepts writes. */
 export function isDown({ servers }: Facts): boolean {
@@ -62,16 +54,22 @@ function judge(server: ServerFacts): Outcome[] {
   const { state } = server;
   if (state.kind === "unaddressed") return [gap(server, UNADDRESSED)];
   if (state.kind === "silent") {
-    const cure = cures[state.code] ?? "Check that this is the client port of a server";
-    return [error(server, `Does not answer: ${state.message}`, cure)];
+    return [error(server, `Does not answer: ${state.message}`, cureOf(server, [state.code]))];
   }
   const causes = state.causes.map(({ message }) => message).join("; ");
+  const codes = state.causes.map(({ code }) => code);
   if (serves(server)) {
-    const cure = "See the causes of /readyz in docs/admin-api.md";
-    return causes === "" ? [] : [error(server, `Is not ready: ${causes}`, cure)];
+    return causes === "" ? [] : [error(server, `Is not ready: ${causes}`, cureOf(server, codes))];
   }
   const what = state.mode === "read-only" ? "serves only reads" : "does not serve";
   const why = causes === "" ? "it has no leader, or still reads its disk" : causes;
-  const cure = "Fix the other findings first. The server's log shows whom it cannot reach";
+  const cure = cureOf(server, causes === "" ? ["looking-for-leader"] : codes);
   return [error(server, `Runs, but ${what}: ${why}`, cure)];
+}
+
+/** Returns the step that `ensemble status` advises for the most urgent cause. */
+function cureOf({ id }: ServerFacts, codes: readonly string[]): string {
+  const [problem = "notServing"] = codes.map(problemOfCause).sort((a, b) => rankOf(a) - rankOf(b));
+  const step = stepFor(problem, id === null ? "the server" : `server ${id}`);
+  return step.charAt(0).toUpperCase() + step.slice(1);
 }

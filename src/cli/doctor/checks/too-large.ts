@@ -4,7 +4,7 @@ import { formatBytes, formatCount } from "../../output/units.ts";
 import { error, gap, given, optional, subjectsOf, warning } from "../check.ts";
 import type { Check, Outcome } from "../check.ts";
 import type { Facts, LargeNode } from "../facts.ts";
-import { textOf } from "../settings.ts";
+import { propertiesOf, textOf } from "../settings.ts";
 
 const WARNING_SHARE = 0.8;
 
@@ -16,7 +16,7 @@ export const tooLarge: Check = {
     const limit = limits.size === 0 ? DEFAULT_JUTE_MAX_BYTES : Math.min(...limits.keys());
     return [
       ...compareLimits(limits),
-      ...subjectsOf(facts).flatMap((one) => given(one, one.settings, () => [])),
+      ...subjectsOf(facts).flatMap((one) => given(one, propertiesOf(one), () => [])),
       ...given([], facts.tree, ({ largest, gaps }) => [
         ...largest.flatMap((node) => judgeNode(node, limit, limits.size > 0)),
         ...gaps.map((missing) => gap([], missing)),
@@ -28,8 +28,8 @@ export const tooLarge: Check = {
 type Limits = ReadonlyMap<number, readonly { readonly name: string }[]>;
 
 function limitsOf(facts: Facts): Limits {
-  const known = subjectsOf(facts).flatMap(({ name, settings: fact }) => {
-    const settings = optional(fact);
+  const known = subjectsOf(facts).flatMap((subject) => {
+    const [{ name }, settings] = [subject, optional(propertiesOf(subject))];
     return settings ? { name, limit: Number(textOf(settings, "jute.maxbuffer")) } : [];
   });
   return Map.groupBy(known, ({ limit }) => limit);

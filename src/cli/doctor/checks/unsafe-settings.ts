@@ -3,7 +3,7 @@ import { CONFIG_KEYS } from "../../../config/index.ts";
 import { error, given, subjectsOf, warning } from "../check.ts";
 import type { Check, Outcome } from "../check.ts";
 import type { Settings, Subject } from "../facts.ts";
-import { isOn } from "../settings.ts";
+import { isOn, propertiesOf } from "../settings.ts";
 
 /** Warnings of the parser that a check reports in its own words. */
 const JUDGED_ELSEWHERE =
@@ -21,7 +21,7 @@ export const unsafeSettings: Check = {
   good: "no setting gives up safety, and no key is misspelt",
   run: (facts) =>
     subjectsOf(facts).flatMap((subject) =>
-      given(subject, subject.settings, (settings) => judge(subject, settings)),
+      given(subject, propertiesOf(subject), (settings) => judge(subject, settings)),
     ),
 };
 

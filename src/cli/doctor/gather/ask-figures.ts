@@ -1,7 +1,7 @@
 /** Asks a server for its metrics, its connections and its clock, as far as words tell them. */
 import { formatId } from "../../output/json-line.ts";
 import type { AdminBody } from "../../members/ask-admin.ts";
-import { p99Of } from "../../members/ask-monitor.ts";
+import { p99Of, totalsOf } from "../../members/ask-monitor.ts";
 import type { Monitor } from "../../members/ask-monitor.ts";
 import { numberOf, parseCons, parseMntr } from "../../members/parse-words.ts";
 import { Missing } from "../facts.ts";
@@ -25,8 +25,8 @@ const NO_METRIC = new Missing(
   "use the default metrics provider or Prometheus, on Linux, and ZooKeeper 3.6 or later",
 );
 const NO_PAUSES = new Missing(
-  "the server reports no pauses",
-  "set jvm.pause.monitor=true for ZooKeeper, and give the admin port with --admin-port",
+  "ZooKeeper has counted no pause, but its pause monitor may be off",
+  "set jvm.pause.monitor=true, and run 'ensemble doctor zoo.cfg' on its machine",
 );
 
 /** @param watchesPauses - whether ZooKeeper's pause monitor is on; it counts only long pauses. */
@@ -45,12 +45,16 @@ export async function askMetrics(questions: Questions, watchesPauses: boolean): 
 
 /** Reads a summary under the names of either metrics provider. Prometheus's has no maximum. */
 function summaryOf(monitor: Monitor, name: string) {
-  const read = (part: string, suffix = part): number | null =>
-    numberOf(monitor.get(`${part}_${name}`) ?? monitor.get(`${name}_${suffix}`));
-  const [count, sum] = [read("cnt", "count"), read("sum")];
-  if (count === null || sum === null) return null;
+  const totals = totalsOf(monitor, name);
+  if (totals === null) return null;
+  const { count, sum } = totals;
   const meanMs = count === 0 ? 0 : sum / count;
-  return { count, meanMs, maxMs: read("max") ?? meanMs, p99Ms: p99Of(monitor, name) };
+  return {
+    count,
+    meanMs,
+    maxMs: numberOf(monitor.get(`max_${name}`)) ?? meanMs,
+    p99Ms: p99Of(monitor, name),
+  };
 }
 
 /** Returns the connections that have a session. */

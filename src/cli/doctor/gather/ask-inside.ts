@@ -2,7 +2,7 @@
  * Asks a server's admin port for what words do not tell: its settings, its machine and its process.
  * An Ensemble server has one command for all of it. ZooKeeper tells its settings and its heap.
  */
-import { ConfigError, surveySettings } from "../../../config/index.ts";
+import { ConfigError, surveyProperties, surveySettings } from "../../../config/index.ts";
 import type { QuorumConfig } from "../../../wire/index.ts";
 import { askAdmin } from "../../members/ask-admin.ts";
 import type { AdminAddress, Failure } from "../../members/member.ts";
@@ -11,9 +11,12 @@ import { Missing } from "../facts.ts";
 import type { ClockOffset, Known, ServerFacts, Settings } from "../facts.ts";
 import type { GatherOptions, Target } from "./gather-options.ts";
 import { readHostAnswer } from "./host-answer.ts";
-import { NOT_SERVING, textsOf } from "./questions.ts";
+import { textsOf } from "./questions.ts";
 
-export interface Inside extends Pick<ServerFacts, "settings" | "host" | "clockJumpMs"> {
+export interface Inside extends Pick<
+  ServerFacts,
+  "settings" | "properties" | "host" | "clockJumpMs"
+> {
   /** The admin port, once it is known to be this server's. */
   readonly admin: Known<AdminAddress>;
   readonly id?: number;
@@ -36,6 +39,7 @@ const OTHER_SERVER = new Missing(
   "give --admin-port a port for each server of --server",
 );
 const NO_MACHINE = new Missing("ZooKeeper does not describe its machine", ON_ITS_MACHINE);
+const NO_FILE = new Missing("ZooKeeper in a quorum does not tell its file", ON_ITS_MACHINE);
 const NO_JUMPS = new Missing(
   "ZooKeeper does not notice jumps of its clock",
   "look for steps in the log of the NTP client",
@@ -90,22 +94,23 @@ export async function askZooKeeperInside(
   const all = await askAdmin(admin, "system_properties", access);
   if (!all.ok) return without(unreachable(all));
   const properties = textsOf(all.value);
-  if (!own.ok) return { ...without(NOT_SERVING), admin, ...membersAmong(properties) };
+  const told = { ...unknown, admin, ...membersAmong(properties) };
   const file = await askAdmin(admin, "initial_configuration", access);
   const text = file.ok ? file.value["initial_configuration"] : undefined;
-  return { ...unknown, admin, settings: readSettings(text, properties) };
+  const settings = typeof text === "string" ? readFile(text, properties) : null;
+  if (settings !== null) return { ...told, settings };
+  const { settings: texts, warnings } = surveyProperties(properties);
+  return { ...told, settings: NO_FILE, properties: { texts, warnings } };
 }
 
-function readSettings(text: unknown, properties: ReadonlyMap<string, string>): Known<Settings> {
+function readFile(text: string, properties: ReadonlyMap<string, string>): Settings | null {
   try {
-    if (typeof text === "string") {
-      const { settings, warnings } = surveySettings(text, properties);
-      return { texts: settings, warnings };
-    }
+    const { settings, warnings } = surveySettings(text, properties);
+    return { texts: settings, warnings };
   } catch (error) {
-    if (!(error instanceof ConfigError)) throw error;
+    if (error instanceof ConfigError) return null;
+    throw error;
   }
-  return new Missing("ZooKeeper tells its file only since 3.6", ON_ITS_MACHINE);
 }
 
 /** ZooKeeper makes system properties of the lines of members, and tells them without a quorum. */

@@ -30,7 +30,9 @@ export async function gatherServer(target: Target, given: GatherOptions): Promis
   if (address === null) return nothingOf(target, { kind: "unaddressed" }, UNADDRESSED);
   const answer = await askServer(address, options.access);
   if (answer.ok) return askAll({ ...target, address }, answer.value, options);
-  return nothingOf(target, { kind: "silent", code: answer.code, message: answer.message }, SILENT);
+  const assumed = target.isPortAssumed === true ? " (the list has no client port for it)" : "";
+  const message = answer.message + assumed;
+  return nothingOf(target, { kind: "silent", code: answer.code, message }, SILENT);
 }
 
 async function askAll(
@@ -61,6 +63,7 @@ async function askAll(
     state: { kind: "answers", mode, causes, isEnsemble, ensembleId },
     members: listed === undefined ? orElse(mode ? NO_LIST : NOT_SERVING, local?.members) : listed,
     settings,
+    properties: inside.properties,
     host: orElse(inside.host, local?.host),
     reachedAt: placement === undefined ? await resolveHost(address.host) : [],
     ...(await askLimits(questions)),

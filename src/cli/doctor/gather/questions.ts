@@ -40,6 +40,7 @@ export class Questions {
     if (answer.ok) return fromText(answer.value);
     const body = answer.code === "notAllowed" ? await this.admin(word) : null;
     if (body !== null && !(body instanceof Missing)) return fromAdmin(body);
+    if (body === NOT_SERVING) return NOT_SERVING;
     if (answer.code !== "notAllowed") return missingOf(answer, `'${word}'`);
     const remedy = `add ${word} to 4lw.commands.whitelist, or give --admin-port`;
     return new Missing(`the word '${word}' is not allowed`, remedy);
