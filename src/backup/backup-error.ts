@@ -24,4 +24,9 @@ export class BackupError extends Error {
     super(message, options);
     this.code = code;
   }
+
+  /** The exit code of the process: 2 for wrong use, 1 otherwise. */
+  get exitCode(): number {
+    return this.code === "usage" ? 2 : 1;
+  }
 }

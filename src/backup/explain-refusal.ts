@@ -24,7 +24,7 @@ export function explainRefusal(error: unknown, subtree: Subtree, root: string): 
       return changedMeanwhile(path, error);
     case "noAuth": {
       const problem = "the ACL of the node or of its parent gives this client no permission";
-      const advice = "'ensemble shell getAcl' shows who has it. Give an identity with --auth";
+      const advice = "'ensemble shell getAcl' shows who has it. Give an identity with --auth-file";
       const message = `Cannot import '${path}': ${problem}. ${advice}`;
       return new SubtreeError("access", message, { cause: error });
     }

@@ -1,9 +1,12 @@
-/** Takes a subtree out of an archive: all its nodes at one moment, with their kinds. */
+/** Takes a subtree out of a history: all its nodes at one moment, with their kinds. */
 import { NodeKind, ttlOf } from "../tree/index.ts";
 import type { DataTree } from "../tree/index.ts";
 import { BackupError } from "./backup-error.ts";
 import type { Target } from "./plan-restore.ts";
 import { readMoment } from "./read-moment.ts";
+import type { Rebuilt } from "./rebuild-tree.ts";
+import { recoverMoment } from "./restore-server.ts";
+import type { ServerMoment } from "./restore-server.ts";
 import type { ArchiveStore } from "./store.ts";
 import { isOwnPath, pathAt, placeIn } from "./subtree-format.ts";
 import type { Subtree, SubtreeNode } from "./subtree-format.ts";
@@ -21,10 +24,26 @@ export async function exportFromArchive(
   path: string,
   target: Target,
 ): Promise<Subtree> {
-  const { tree, zxid, timeMs } = await readMoment(store, ensemble, target);
+  const moment = await readMoment(store, ensemble, target);
+  return exportMoment(moment, path, { source: store.title, logCommand: "backup log" });
+}
+
+/** Does the same with the files of a server. */
+export async function exportFromServer(moment: ServerMoment, path: string): Promise<Subtree> {
+  const { recovery, changedMs } = await recoverMoment(moment);
+  const { tree, zxid, timeMs } = recovery;
+  const origin = { source: moment.source, logCommand: "inspect log" };
+  return exportMoment({ tree, zxid, timeMs: timeMs ?? changedMs }, path, origin);
+}
+
+function exportMoment(
+  { tree, zxid, timeMs }: Pick<Rebuilt, "tree" | "zxid" | "timeMs">,
+  path: string,
+  { source, logCommand }: { readonly source: string; readonly logCommand: string },
+): Subtree {
   if (tree.getNode(path) === undefined) {
     const moment = new Date(timeMs).toISOString();
-    const hint = `'ensemble backup log --path ${path}' shows when it existed`;
+    const hint = `'ensemble ${logCommand} --path ${path}' shows when it existed`;
     throw new BackupError("not-found", `'${path}' does not exist at ${moment}: ${hint}`);
   }
   const { nodes, ephemeralCount } = takeSubtree(tree, path);
@@ -32,7 +51,7 @@ export async function exportFromArchive(
     path,
     zxid,
     timeMs,
-    source: store.title,
+    source,
     isConsistent: true,
     hasKinds: true,
     ephemeralCount,

@@ -9,7 +9,7 @@ export { BackupError } from "./backup-error.ts";
 export { drillApart } from "./drill-apart.ts";
 export { drill } from "./drill.ts";
 export { fetchRestored } from "./fetch-restored.ts";
-export { exportFromArchive } from "./export-tree.ts";
+export { exportFromArchive, exportFromServer } from "./export-tree.ts";
 export { exportLive } from "./export-live.ts";
 export { findMembers } from "./find-members.ts";
 export { FolderStore } from "./folder-store.ts";

@@ -46,6 +46,8 @@ export interface ImportOptions {
   readonly root: string;
   /** Whether to delete nodes that the subtree does not have. */
   readonly deletesExtra: boolean;
+  /** Whether nodes that exist keep their data and ACLs. @default false */
+  readonly keepsPresent?: boolean;
   /** The most numbers to skip for a counter; each costs a transaction's work. */
   readonly raiseMax: number;
 }
@@ -68,13 +70,14 @@ export function planImport(
   for (const node of wanted) {
     const path = pathAt(options.root, node.place);
     const old = live.get(node.place);
-    if (old?.isEphemeral === true) throw occupied(path);
+    const isCompared = old !== undefined && options.keepsPresent !== true;
+    if (old?.isEphemeral === true && (isCompared || children.has(node.place))) throw occupied(path);
     if (old === undefined && node.place === "") create(node);
-    if (old !== undefined && !isSameData(old.data, node.data)) {
+    if (isCompared && !isSameData(old.data, node.data)) {
       changes.push({ type: "setData", path, node, version: old.version });
       changed.add(path);
     }
-    if (old !== undefined && !isSameAcl(old.acl, node.acl)) {
+    if (isCompared && !isSameAcl(old.acl, node.acl)) {
       acls.push({ type: "setAcl", path, node, aversion: old.aversion });
       changed.add(path);
     }

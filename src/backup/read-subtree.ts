@@ -228,6 +228,7 @@ export function isHidden({ id }: Acl): boolean {
 
 function refusedRead(path: string, cause: ZkError): SubtreeError {
   const needed = "this needs the permissions to read and to administer each node";
-  const message = `Cannot read '${path}' and its ACL: ${needed}. Give an identity with --auth`;
+  const advice = "Give an identity with --auth-file";
+  const message = `Cannot read '${path}' and its ACL: ${needed}. ${advice}`;
   return new SubtreeError("access", message, { cause });
 }

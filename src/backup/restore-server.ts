@@ -19,17 +19,21 @@ import type { Restored } from "./restore.ts";
 import { settleTree } from "./settle-tree.ts";
 import { refuseData, writeFolder } from "./write-folder.ts";
 
-export interface RestoreServerOptions {
+/** A moment in the files of a server. */
+export interface ServerMoment {
   /** The server's `dataDir`. */
   readonly source: string;
   /** The server's `dataLogDir`. */
   readonly logSource: string;
   readonly target: Target;
+  readonly logger: Logger;
+  /** The keys of the server, and of the new one. @default none */
+  readonly keys?: DiskKeys;
+}
+
+export interface RestoreServerOptions extends ServerMoment {
   readonly dataDir: string;
   readonly nowMs: number;
-  readonly logger: Logger;
-  /** The keys of both servers. @default none */
-  readonly keys?: DiskKeys;
 }
 
 /**
@@ -50,10 +54,9 @@ export async function isServerFolder(folder: string): Promise<boolean> {
 
 /** @throws BackupError, FileError or StorageError; the folder is then unchanged. */
 export async function restoreServer(options: RestoreServerOptions): Promise<Restored> {
-  const { source, logSource, dataDir, nowMs, logger } = options;
+  const { dataDir, nowMs, logger } = options;
   await refuseData(dataDir);
-  const changedMs = Math.max(await lastChangeOf(source), await lastChangeOf(logSource));
-  const { recovery, state } = await recoverMoment(options, changedMs);
+  const { recovery, state, changedMs } = await recoverMoment(options);
   const { tree, zxid, counters } = recovery;
   const timeMs = recovery.timeMs ?? changedMs;
   const nodeCount = tree.nodeCount - 1;
@@ -64,11 +67,17 @@ export async function restoreServer(options: RestoreServerOptions): Promise<Rest
   return { zxid, timeMs, nodeCount };
 }
 
-/** Tries the snapshots, newest first, until one leads to the moment. */
-async function recoverMoment(
-  { source, logSource, target, logger, keys = noKeys }: RestoreServerOptions,
-  changedMs: number,
-): Promise<{ readonly recovery: BoundedRecovery; readonly state: VerifiedState }> {
+interface Recovered {
+  readonly recovery: BoundedRecovery;
+  readonly state: VerifiedState;
+  /** When the files were last written. */
+  readonly changedMs: number;
+}
+
+/** Tries the snapshots, newest first, until one leads to the moment. @throws BackupError */
+export async function recoverMoment(moment: ServerMoment): Promise<Recovered> {
+  const { source, logSource, target, logger, keys = noKeys } = moment;
+  const changedMs = Math.max(await lastChangeOf(source), await lastChangeOf(logSource));
   const folders = { dataDir: source, dataLogDir: logSource, keys };
   let recovery = new BoundedRecovery(target);
   let state = await verifyFolders({ ...folders, logger }, recovery);
@@ -87,7 +96,7 @@ async function recoverMoment(
     throw new BackupError("not-found", `'${source}' has no snapshot`);
   }
   refuseOther(source, target, recovery);
-  return { recovery, state };
+  return { recovery, state, changedMs };
 }
 
 function beginsLater(source: string, zxid: bigint): BackupError {

@@ -40,6 +40,6 @@ function isMemberName(name: string): boolean {
   return /^member-\d+$/u.test(name);
 }
 
-function isFolder(file: string): boolean {
+export function isFolder(file: string): boolean {
   return statSync(file, { throwIfNoEntry: false })?.isDirectory() === true;
 }

@@ -1,113 +1,133 @@
 /**
  * `ensemble inspect`: reads the files of an Ensemble or ZooKeeper server, without a running server
  * and without changing them. Exit code 0: no problem found; 2: a file is damaged; 1: any other
- * error. Each subcommand loads its code only when it runs.
+ * error, also a mistake of usage. Each subcommand loads its code only when it runs.
  */
 import type { Command } from "commander";
+import { addExamples } from "./examples.ts";
+import { addFilterOptions } from "./history/filter-options.ts";
 import { InspectError } from "./inspect/inspect-error.ts";
 import type { LogFlags } from "./inspect/log.ts";
 import type { SnapshotFlags } from "./inspect/snapshot.ts";
+import type { CommandDeps } from "./output/command-deps.ts";
+import { setUsageExitCode } from "./output/command-error.ts";
+import { Output, addOutputOptions } from "./output/output.ts";
+import type { OutputFlags } from "./output/output.ts";
 
-/** Dependencies of the commands, which the process provides. */
-export interface InspectDeps {
-  readonly print: (line: string) => void;
-}
-
-interface KeyFlags {
+interface FileFlags extends OutputFlags {
   readonly keyFile?: string;
 }
 
-interface CompareFlags extends KeyFlags {
+interface CompareFlags extends FileFlags {
   readonly nodes: string;
   readonly bytes: string;
 }
 
-interface VerifyFlags extends KeyFlags {
+interface VerifyFlags extends FileFlags {
   readonly trustEmpty?: boolean;
 }
 
-const KEY_FILE = ["--key-file <file>", "the keys of encrypted files"] as const;
-
 /** Adds the command to `program`. Its actions reject with `InspectError` or `StorageError`. */
-export function registerInspect(program: Command, { print }: InspectDeps): void {
+export function registerInspect(program: Command, deps: CommandDeps): void {
   const inspect = program
     .command("inspect")
-    .description("inspect a server's files: logs, snapshots, data folders");
-  inspect
+    .description("read a server's files: logs, snapshots, data folders")
+    .helpGroup("Look:");
+  setUsageExitCode(inspect, 1);
+  addExamples(inspect, ["inspect verify /var/lib/zookeeper", "Could a server start with these?"]);
+  registerLog(inspect, deps);
+  registerSnapshotCommands(inspect, deps);
+  registerFolderCommands(inspect, deps);
+  for (const command of inspect.commands) {
+    addOutputOptions(command.option("--key-file <file>", "the keys of encrypted files"));
+  }
+}
+
+function registerLog(inspect: Command, deps: CommandDeps): void {
+  const log = inspect
     .command("log")
-    .description("print the transactions of a log file and verify their checksums")
-    .argument("<file>", "log.<zxid>")
-    .option("--json", "print one JSON object per line")
+    .description("print the transactions of logs and verify their checksums")
+    .argument("<file>", "log.<zxid>; or a dataDir or dataLogDir, for all its logs")
     .option("--data", "print data in base64 instead of its length")
     .option("-r, --recover", "describe a repair; with --yes, write <file>.repaired")
     .option("-y, --yes", "keep records whose checksum is wrong")
-    .option(...KEY_FILE)
     .action(async (file: string, flags: LogFlags) => {
       const { inspectLog } = await import("./inspect/log.ts");
-      await inspectLog(file, flags, print);
+      await inspectLog(file, flags, new Output(flags, deps));
     });
-  inspect
+  addExamples(
+    addFilterOptions(log, deps.clock),
+    ["inspect log version-2/log.100000001", "Print a whole log"],
+    ["inspect log /var/lib/zookeeper --path /app --type delete --since 2h", "Find deletions"],
+    ["inspect log /var/lib/zookeeper --session 0x100a3c81f2e0004", "All that a session did"],
+  );
+}
+
+function registerSnapshotCommands(inspect: Command, deps: CommandDeps): void {
+  const snapshot = inspect
     .command("snapshot")
     .description("print the nodes and sessions of a snapshot and verify its checksums")
     .argument("<file>", "snapshot.<zxid>, also .gz or .snappy")
-    .option("--json", "print one JSON object per line")
     .option("--data", "print data in base64 instead of its length")
     .option("--summary", "print totals only")
-    .option(...KEY_FILE)
     .action(async (file: string, flags: SnapshotFlags) => {
       const { inspectSnapshot } = await import("./inspect/snapshot.ts");
-      await inspectSnapshot(file, flags, print);
+      await inspectSnapshot(file, flags, new Output(flags, deps));
     });
-  inspect
+  addExamples(snapshot, ["inspect snapshot snapshot.200000010 --summary", "Count what it holds"]);
+  const compare = inspect
     .command("compare")
     .description("compare the nodes and bytes of two snapshots")
     .argument("<left>", "a snapshot")
     .argument("<right>", "another snapshot")
     .option("-n, --nodes <count>", "show subtrees that differ by at least this many nodes", "1")
     .option("-b, --bytes <count>", "or by at least this many bytes", "1")
-    .option(...KEY_FILE)
     .action(async (left: string, right: string, flags: CompareFlags) => {
-      const { compare } = await import("./inspect/compare.ts");
-      const nodes = count(flags.nodes, "--nodes");
-      await compare(left, right, { ...flags, nodes, bytes: count(flags.bytes, "--bytes") }, print);
+      const { compareSnapshots } = await import("./inspect/compare.ts");
+      const limits = { nodes: count(flags.nodes, "--nodes"), bytes: count(flags.bytes, "--bytes") };
+      await compareSnapshots(left, right, { ...flags, ...limits }, new Output(flags, deps));
     });
-  inspect
+  addExamples(compare, [
+    "inspect compare snapshot.100000017 snapshot.200000010 -n 1000 -b 1000000",
+    "Find the subtrees that have grown or shrunk a lot",
+  ]);
+  const summary = inspect
     .command("summary")
     .description("count nodes and bytes below each node of a snapshot")
     .argument("<file>", "a snapshot")
     .argument("[path]", "path to start from", "/")
     .argument("[depth]", "levels to show; 0 for all", "1")
-    .option(...KEY_FILE)
-    .action(async (file: string, root: string, depth: string, flags: KeyFlags) => {
+    .action(async (file: string, root: string, depth: string, flags: FileFlags) => {
       const { summarise } = await import("./inspect/summary.ts");
-      await summarise(file, { ...flags, root, depth: count(depth, "depth") }, print);
+      const options = { ...flags, root, depth: count(depth, "depth") };
+      await summarise(file, options, new Output(flags, deps));
     });
-  addFolderCommands(inspect, print);
+  addExamples(summary, ["inspect summary snapshot.200000010 /kafka 2", "What is large in /kafka?"]);
 }
 
-function addFolderCommands(inspect: Command, print: InspectDeps["print"]): void {
-  inspect
-    .command("keys")
-    .description("list the key that each log and snapshot needs")
-    .argument("<dataDir>", "dataDir, as in zoo.cfg")
-    .argument("[dataLogDir]", "dataLogDir, if it is another folder")
-    .option(...KEY_FILE)
-    .action(async (dataDir: string, other: string | undefined, flags: KeyFlags) => {
+function registerFolderCommands(inspect: Command, deps: CommandDeps): void {
+  const onFolders = (name: string, description: string): Command =>
+    inspect
+      .command(name)
+      .description(description)
+      .argument("<dataDir>", "dataDir, as in zoo.cfg")
+      .argument("[dataLogDir]", "dataLogDir, if it is another folder");
+  const keys = onFolders("keys", "list the key that each log and snapshot needs").action(
+    async (dataDir: string, other: string | undefined, flags: FileFlags) => {
       const { inspectKeys } = await import("./inspect/keys.ts");
-      await inspectKeys([dataDir, other ?? dataDir], flags.keyFile, print);
-    });
-  inspect
-    .command("verify")
-    .description("check that a server can start with these folders, and print its state")
-    .argument("<dataDir>", "dataDir, as in zoo.cfg")
-    .argument("[dataLogDir]", "dataLogDir, if it is another folder")
+      await inspectKeys([dataDir, other ?? dataDir], flags.keyFile, new Output(flags, deps));
+    },
+  );
+  addExamples(keys, ["inspect keys /var/lib/zookeeper --key-file keys", "Which keys can go?"]);
+  const verify = onFolders("verify", "check that a server can start with these folders")
     .option("--trust-empty", "accept logs without a snapshot, like snapshot.trust.empty")
-    .option(...KEY_FILE)
     .action(async (dataDir: string, other: string | undefined, flags: VerifyFlags) => {
-      const { verify } = await import("./inspect/verify.ts");
+      const { verifyData } = await import("./inspect/verify.ts");
       const trustEmpty = flags.trustEmpty === true;
-      await verify({ ...flags, dataDir, dataLogDir: other ?? dataDir, trustEmpty }, print);
+      const folders = { ...flags, dataDir, dataLogDir: other ?? dataDir, trustEmpty };
+      await verifyData(folders, new Output(flags, deps));
     });
+  addExamples(verify, ["inspect verify /data /datalog", "Print the last zxid and the digest"]);
 }
 
 function count(text: string, what: string): number {

@@ -9,6 +9,7 @@ import type { Command } from "commander";
 import { hashText } from "../base/index.ts";
 import { OperatorError, memberIdOf } from "../operator/index.ts";
 import type { ServerConfig } from "../config/index.ts";
+import { addExamples } from "./examples.ts";
 import { followSettings } from "./member/follow-settings.ts";
 import { prepareMember } from "./member/prepare-member.ts";
 import { rereadMember, settingsFileOf } from "./member/reread-member.ts";
@@ -31,12 +32,13 @@ interface MemberFlags extends ServeFlags {
 /** Adds the command to `program`. */
 export function registerMember(program: Command, deps: MemberDeps): void {
   const command = program
-    .command("member")
+    .command("member", { hidden: true })
     .description("run this pod's member (started by the operator)")
     .option("--config <folder>", "the mounted ConfigMap", "/etc/ensemble")
     .option("--name <pod>", "the pod's name (default: POD_NAME of the environment)")
     .option("--recovery <uid>", "identity that a recovery gave the ensemble")
     .option("--listed-addresses", "use the addresses in the ConfigMap, not those on the volume");
+  addExamples(command, ["member --name three-1", "Run member 1 of the Ensemble 'three'"]);
   addServeOptions(command).action(async (flags: MemberFlags) => {
     const name = flags.name ?? deps.podName ?? "";
     const id = memberIdOf(name);

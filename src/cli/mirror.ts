@@ -5,32 +5,32 @@
 import { Option } from "commander";
 import type { Command } from "commander";
 import { addAccessOptions } from "./access/access-options.ts";
+import { addExamples } from "./examples.ts";
 import type { MirrorDeps, StartFlags, TargetFlags } from "./mirror/mirror-flags.ts";
+import { addOutputOptions } from "./output/output.ts";
 
-const EXAMPLE = `
-Example:
-  ensemble mirror start east1:2181,east2:2181/app west1:2181/app --exclude /locks
-  ensemble mirror status west1:2181/app`;
+const CONTROLS = [
+  ["status", "print the state, the lag and the conflicts of a mirror", "Has the copy caught up?"],
+  ["stop", "make all processes of a mirror stop writing, until 'resume'", "Before a switch-over"],
+  ["resume", "let a stopped mirror catch up and go on", "Undo 'stop'"],
+] as const;
 
 /** Adds the commands. Their actions reject with `MirrorError` or `ZkError`. */
 export function registerMirror(program: Command, deps: MirrorDeps): void {
   const mirror = program
     .command("mirror")
     .description("keep a subtree of one ensemble copied to another")
-    .addHelpText("afterAll", EXAMPLE);
+    .helpGroup("Data:");
+  addExamples(mirror, ["mirror start east1:2181/app west1:2181/app", "Keep a copy in the west"]);
   registerStart(mirror, deps);
-  const controls = [
-    ["status", "print the state, the lag and the conflicts of a mirror"],
-    ["stop", "make all processes of a mirror stop writing, until 'resume'"],
-    ["resume", "let a stopped mirror catch up and go on"],
-  ] as const;
-  for (const [name, description] of controls) {
-    withTarget(mirror.command(name).description(description)).action(
+  for (const [name, description, meaning] of CONTROLS) {
+    const control = withTarget(mirror.command(name).description(description)).action(
       async (target: string, flags: TargetFlags) => {
         const { runControl } = await import("./mirror/run-control.ts");
         await runControl(name, target, flags, deps);
       },
     );
+    addExamples(control, [`mirror ${name} west1:2181/app`, meaning]);
   }
 }
 
@@ -59,12 +59,16 @@ function registerStart(mirror: Command, deps: MirrorDeps): void {
     const { runStart } = await import("./mirror/run-start.ts");
     await runStart(source, target, flags, deps);
   });
+  addExamples(
+    start,
+    ["mirror start east1:2181/app west1:2181/app --exclude /locks", "Copy all but the locks"],
+    ["mirror start old1:2181/app new1:2181/app --once", "Copy once, and end"],
+  );
 }
 
 function withTarget(command: Command): Command {
-  return addAccessOptions(command, "target")
+  return addOutputOptions(addAccessOptions(command, "target"))
     .argument("<target>", "host:port,host:port/path of the copy")
     .option("-t, --timeout <ms>", "how long to search for a server", "10000")
-    .option("--session-timeout <ms>", "how long servers keep a silent session", "15000")
-    .option("--json", "print one JSON object per line");
+    .option("--session-timeout <ms>", "how long servers keep a silent session", "15000");
 }

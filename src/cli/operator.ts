@@ -5,14 +5,15 @@
  */
 import { InvalidArgumentError, Option } from "commander";
 import type { Command } from "commander";
+import { addExamples } from "./examples.ts";
 import type { OperatorDeps, OperatorFlags } from "./operator-options.ts";
 
 const PORT_DEFAULT = 8080;
 
 /** Adds the command to `program`. */
 export function registerOperator(program: Command, deps: OperatorDeps): void {
-  program
-    .command("operator")
+  const command = program
+    .command("operator", { hidden: true })
     .description("run the Kubernetes operator")
     .requiredOption("--image <image>", "image of the members, unless an Ensemble names another")
     .addOption(
@@ -47,6 +48,10 @@ export function registerOperator(program: Command, deps: OperatorDeps): void {
       const { runOperator } = await import("./run-operator.ts");
       await runOperator(flags, deps);
     });
+  addExamples(command, [
+    "operator --image ensemble:dev --namespace demo --no-leader-elect",
+    "Run the operator on your own machine, with your kubeconfig",
+  ]);
 }
 
 function parseLeaseName(text: string): string {

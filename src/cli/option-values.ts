@@ -9,11 +9,17 @@ const unitsMs: Readonly<Record<string, number>> = {
   d: 86_400_000,
 };
 
-/** Returns a duration such as 30s in ms. @throws CommandError `usage` */
-export function readDuration(option: string, text: string): number {
+/** Returns a duration such as 30s in ms, or undefined for any other text. */
+export function parseDuration(text: string): number | undefined {
   const [, count, unit = ""] = /^(\d{1,6})(ms|[smhd])$/u.exec(text) ?? [];
   const unitMs = unitsMs[unit];
-  if (unitMs !== undefined) return Number(count) * unitMs;
+  return unitMs === undefined ? undefined : Number(count) * unitMs;
+}
+
+/** Returns a duration such as 30s in ms. @throws CommandError `usage` */
+export function readDuration(option: string, text: string): number {
+  const durationMs = parseDuration(text);
+  if (durationMs !== undefined) return durationMs;
   throw wrongValue(option, text, "a duration such as 7d, 12h or 30s");
 }
 

@@ -4,17 +4,26 @@
  * `run-recover.ts`, which is loaded only when the command runs.
  */
 import type { Command } from "commander";
-import type { RecoverDeps } from "./recover/recover-deps.ts";
+import { addExamples } from "./examples.ts";
+import type { CommandDeps } from "./output/command-deps.ts";
+import { Output, addOutputOptions } from "./output/output.ts";
+import type { OutputFlags } from "./output/output.ts";
 
 /** Adds the command to `program`. */
-export function registerRecover(program: Command, deps: RecoverDeps): void {
-  program
+export function registerRecover(program: Command, deps: CommandDeps): void {
+  const command = program
     .command("recover")
     .description("rebuild an ensemble from its only surviving server")
+    .helpGroup("Backup:")
     .argument("<file>", "the survivor's configuration, such as zoo.cfg; the server must be stopped")
     .option("--accept-data-loss", "apply the change; without this flag, only report")
-    .action(async (file: string, flags: { acceptDataLoss?: boolean }) => {
+    .action(async (file: string, flags: OutputFlags & { acceptDataLoss?: boolean }) => {
       const { runRecover } = await import("./run-recover.ts");
-      await runRecover(file, flags.acceptDataLoss === true, deps);
+      await runRecover(file, flags.acceptDataLoss === true, new Output(flags, deps));
     });
+  addExamples(
+    addOutputOptions(command),
+    ["recover zoo.cfg", "See what this server has, and what may be lost"],
+    ["recover zoo.cfg --accept-data-loss", "Make it the only voter"],
+  );
 }

@@ -20,11 +20,12 @@ import {
 import type { DiskKeys } from "../storage/index.ts";
 import { TreeRecovery } from "../tree/index.ts";
 import { formatHex } from "../wire/index.ts";
-import { InspectError } from "./inspect/inspect-error.ts";
 import { refuseWithoutData } from "./inspect/verify.ts";
+import { CommandError } from "./output/command-error.ts";
+import type { Output, OutputFlags } from "./output/output.ts";
 import { printingLogger } from "./printing-logger.ts";
 
-export interface DecryptFlags {
+export interface DecryptFlags extends OutputFlags {
   readonly keyFile: string;
   readonly dataLogDir?: string;
 }
@@ -35,17 +36,18 @@ interface Source {
   readonly keys: DiskKeys;
 }
 
-type Print = (line: string) => void;
-
 /** The files that a server reads besides those of its history. */
 const SMALL_FILES = new Set(["acceptedEpoch", "activeConfig", "quarantined", "volume.json"]);
 
-/** @throws InspectError, FileError or StorageError; no file is left in the target then. */
+const NO_LOG =
+  "There is no log among them. If the server has a dataLogDir, repeat with --data-log-dir";
+
+/** @throws CommandError, FileError or StorageError; no file is left in the target then. */
 export async function runDecrypt(
   source: string,
   target: string,
   flags: DecryptFlags,
-  print: Print,
+  output: Output,
 ): Promise<void> {
   const keys = readKeyFile(flags.keyFile);
   const found = await stat(source).catch((error: unknown) => {
@@ -55,18 +57,18 @@ export async function runDecrypt(
     const dataDir = path.resolve(source);
     const dataLogDir = path.resolve(flags.dataLogDir ?? source);
     await whileLocked(new Set([dataDir, dataLogDir]), () =>
-      decryptFolders({ dataDir, dataLogDir, keys }, path.join(target, VERSION_FOLDER), print),
+      decryptFolders({ dataDir, dataLogDir, keys }, path.join(target, VERSION_FOLDER), output),
     );
     return;
   }
   if ((await readFileContent(source)) === null) {
-    throw new InspectError("usage", `Cannot decrypt '${source}': expected a log or a snapshot`);
+    throw new CommandError("usage", `Cannot decrypt '${source}': expected a log or a snapshot`);
   }
   await writeAside(target, async (aside) => {
     await decryptFile(source, aside, keys);
     await chmod(aside, 0o600);
   });
-  print(`Wrote '${target}'`);
+  output.result({ target, fileCount: 1 }, () => [`Wrote '${target}'`]);
 }
 
 /** Keeps servers out, because the copy would lack what they acknowledge meanwhile. */
@@ -83,17 +85,17 @@ async function whileLocked(folders: Iterable<string>, use: () => Promise<void>):
   }
 }
 
-async function decryptFolders(source: Source, target: string, print: Print): Promise<void> {
+async function decryptFolders(source: Source, target: string, output: Output): Promise<void> {
   const { dataDir, dataLogDir, keys } = source;
-  const logger = printingLogger(print);
+  const logger = printingLogger(output);
   const { lastZxid } = await verifyFolders({ ...source, logger }, new TreeRecovery());
   const files: string[] = [];
+  const leftOut: string[] = [];
   for (const each of new Set([dataDir, dataLogDir])) {
     const folder = new Folder(nodeFiles, path.join(each, VERSION_FOLDER));
     for (const name of await folder.names()) {
       const isRead = SMALL_FILES.has(name) || (isHistoryFile(name) && !name.startsWith("damaged-"));
-      if (isRead) files.push(folder.fileOf(name));
-      else print(`Left out '${folder.fileOf(name)}': no server reads it`);
+      (isRead ? files : leftOut).push(folder.fileOf(name));
     }
   }
   await writeAside(target, async (aside) => {
@@ -101,15 +103,18 @@ async function decryptFolders(source: Source, target: string, print: Print): Pro
     for (const file of files) await decryptFile(file, path.join(aside, path.basename(file)), keys);
     await new Folder(nodeFiles, aside).sync();
   });
-  print(`Wrote ${files.length} files to '${target}', up to transaction ${formatHex(lastZxid)}`);
-  if (files.some((file) => path.basename(file).startsWith("log."))) return;
-  print("There is no log among them. If the server has a dataLogDir, repeat with --data-log-dir");
+  const hasLog = files.some((file) => path.basename(file).startsWith("log."));
+  output.result({ target, fileCount: files.length, lastZxid, hasLog, leftOut }, () => [
+    ...leftOut.map((file) => `Left out '${file}': no server reads it`),
+    `Wrote ${files.length} files to '${target}', up to transaction ${formatHex(lastZxid)}`,
+    ...(hasLog ? [] : [NO_LOG]),
+  ]);
 }
 
 /** Lets `write` create a file or folder in a private place, and then renames it to `target`. */
 async function writeAside(target: string, write: (aside: string) => Promise<void>): Promise<void> {
   if (existsSync(target)) {
-    throw new InspectError("usage", `'${target}' exists: move it away, or choose another target`);
+    throw new CommandError("refused", `'${target}' exists: move it away, or choose another target`);
   }
   const parent = path.dirname(path.resolve(target));
   createFolder(parent);

@@ -4,13 +4,15 @@
  */
 import { InvalidArgumentError } from "commander";
 import type { Command } from "commander";
+import { addExamples } from "./examples.ts";
 import type { UpDeps, UpFlags } from "./up-options.ts";
 
 /** Adds the command to `program`. */
 export function registerUp(program: Command, deps: UpDeps): void {
-  program
+  const command = program
     .command("up")
     .description("run an ensemble on this machine from a YAML file, until Ctrl-C")
+    .helpGroup("Run:")
     .argument("[file]", "YAML file with one Ensemble (default: three members)")
     .option("--data-dir <folder>", "data folder (default: data/<namespace>/<name>)", parseFolder)
     .option(
@@ -29,6 +31,11 @@ export function registerUp(program: Command, deps: UpDeps): void {
       if (named === undefined) deps.print(`No file given: running ${file}. Copy it to change it`);
       await runUp(file, flags, deps);
     });
+  addExamples(
+    command,
+    ["up", "Try three members on this machine"],
+    ["up demo.yaml --client-port-base 0", "Run your own file, on any free ports"],
+  );
 }
 
 /**

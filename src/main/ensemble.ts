@@ -6,12 +6,15 @@
  */
 import "./node-floor.ts";
 import { hostname } from "node:os";
+import { setTimeout as sleep } from "node:timers/promises";
 import { inspect } from "node:util";
+import { CommanderError } from "commander";
 import { exitCodeOf } from "./exit-code.ts";
 import { commandOf, manifest, quickstartFile } from "./installation.ts";
 import { createProgram } from "./program.ts";
 import { onRelayedSignal } from "./relayed-signals.ts";
 import { behaveAsServer, onStopSignal } from "./server-process.ts";
+import { StandardStreams } from "./standard-streams.ts";
 import { systemClock } from "./system-clock.ts";
 import { tuneEngine } from "./tune-engine.ts";
 import { createWinstonLogger } from "./winston-logger.ts";
@@ -32,8 +35,13 @@ const servingCommands = new Set([
   "start",
 ]);
 
+/** How long a server that has stopped waits for the reader of its last lines. */
+const FLUSH_MS_MAX = 1000;
+
+const streams = new StandardStreams(process.stdout, process.stderr);
 /** The name of the command that runs. */
 let commandName = "";
+let isServing = false;
 let exitCode = 0;
 
 async function main(): Promise<void> {
@@ -60,16 +68,25 @@ async function main(): Promise<void> {
       return server;
     },
     createLogger,
-    onStopSignal,
     onRelayedSignal,
+    onStopSignal: (handler) => {
+      onStopSignal(handler);
+      // A command that only prints, such as `top | head`, has no purpose without a reader.
+      if (!isServing) streams.onClosed(handler);
+    },
     onStdinEnd: (handler) => process.stdin.once("close", handler).resume(),
     setExitCode: (code) => {
       exitCode = code;
     },
   });
+  // The parser may refuse the rest of the line, and then no action runs.
+  program.hook("preSubcommand", (_, command) => {
+    commandName = command.name();
+  });
   program.hook("preAction", (_, command) => {
     commandName = command.name();
-    if (servingCommands.has(commandName)) behaveAsServer(() => describeServer());
+    isServing = servingCommands.has(commandName);
+    if (isServing) behaveAsServer(() => describeServer());
   });
   await program.parseAsync();
 }
@@ -92,12 +109,29 @@ function describeFailure(error: unknown): string[] {
   return [inspect(error)];
 }
 
-try {
-  await main();
-} catch (error) {
+function fail(error: unknown): void {
   exitCode = exitCodeOf(error, commandName);
+  // The parser has printed the help, or the mistake.
+  if (error instanceof CommanderError) return;
   for (const logger of remoteLoggers) logger.error("Stopped by an error", { error });
   for (const line of describeFailure(error)) console.error(line);
 }
+
+try {
+  await main();
+} catch (error) {
+  if (!streams.explains(error)) fail(error);
+}
 await Promise.all(loggers.map((logger) => logger.close()));
+if (isServing) {
+  await Promise.race([streams.flush(), sleep(FLUSH_MS_MAX)]);
+} else {
+  // A reader such as `less` may take any time, so Ctrl-C must end the wait.
+  for (const signal of ["SIGINT", "SIGTERM"]) process.removeAllListeners(signal);
+  await streams.flush();
+  if (streams.failure !== undefined) {
+    console.error(`ensemble: Cannot write the output: ${streams.failure.message}`);
+    exitCode ||= 1;
+  }
+}
 process.exit(exitCode);

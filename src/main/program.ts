@@ -4,6 +4,9 @@
  */
 import { Command } from "commander";
 import {
+  ExitCode,
+  addExamples,
+  layOutHelp,
   registerBackup,
   registerDecrypt,
   registerDoctor,
@@ -12,12 +15,15 @@ import {
   registerMirror,
   registerOperator,
   registerRecover,
+  registerRestore,
   registerScripts,
   registerServer,
   registerShell,
   registerStatus,
   registerSubtree,
   registerUp,
+  registerVersion,
+  setUsageExitCode,
 } from "../cli/index.ts";
 import type { CommandDeps, ScriptDeps, ServeDeps } from "../cli/index.ts";
 import { loadServerConfig } from "../config/index.ts";
@@ -40,15 +46,18 @@ export function createProgram(deps: ProgramDeps): Command {
     .version(deps.version, "-V, --version", "print the version")
     .configureOutput({
       outputError: (text, write) => write(text.replace(/^error: /u, "ensemble: ")),
-    });
+    })
+    .commandsGroup("Other:");
+  layOutHelp(setUsageExitCode(program, ExitCode.usage));
   registerServingCommands(program, deps);
   registerStatus(program, deps);
   registerDataCommands(program, deps);
-  program
-    .command("version")
-    .description("print the version")
-    .action(() => print(deps.version));
-  return program;
+  registerVersion(program, deps);
+  return addExamples(
+    program.helpCommand("help [command]", "print the options and examples of a command"),
+    ["up", "Try three members on this machine"],
+    ["shell -s zk1:2181 ls /", "Look at the nodes of any ensemble, also an Apache ZooKeeper one"],
+  );
 }
 
 /** Adds the commands that run servers. */
@@ -82,13 +91,14 @@ function registerServingCommands(program: Command, deps: ProgramDeps): void {
 function registerDataCommands(program: Command, deps: ProgramDeps): void {
   registerShell(program, deps);
   registerScripts(program, deps);
-  registerRecover(program, { loadServerConfig, print });
-  registerBackup(program, { ...deps, print });
+  registerBackup(program, deps);
+  registerRestore(program, deps);
+  registerRecover(program, deps);
   registerSubtree(program, deps);
-  registerMirror(program, { ...deps, print });
+  registerMirror(program, deps);
   registerDoctor(program, deps);
-  registerInspect(program, { print });
-  registerDecrypt(program, { print });
+  registerInspect(program, deps);
+  registerDecrypt(program, deps);
 }
 
 function print(line: string): void {

@@ -1,7 +1,7 @@
 /**
  * Makes a process behave like a server, because Node's defaults suit command-line tools. The
- * process ignores SIGHUP unless it runs on a terminal, and survives the end of the readers of its
- * output. It prints a diagnosis on SIGQUIT, and opens no debugger port on SIGUSR1.
+ * process ignores SIGHUP unless it runs on a terminal, prints a diagnosis on SIGQUIT, and opens no
+ * debugger port on SIGUSR1.
  */
 import { isatty } from "node:tty";
 import { diagnose } from "./diagnosis.ts";
@@ -17,8 +17,6 @@ export const isOnTerminal = isatty(0) && (isatty(1) || isatty(2));
  * Sets up the process. Must be called at the start of a command that serves until it is stopped.
  */
 export function behaveAsServer(describeServer: () => string): void {
-  // Ignores write errors: the reader of the pipe has ended or the terminal is gone.
-  for (const stream of [process.stdout, process.stderr]) stream.on("error", () => undefined);
   hideExperimentalWarnings();
   if (!isOnTerminal) process.on("SIGHUP", () => undefined);
   process.on("SIGUSR1", () => undefined);

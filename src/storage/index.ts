@@ -8,9 +8,9 @@ export { listNeededKeys } from "./encryption/needed-keys.ts";
 export { readFileContent } from "./file-content.ts";
 export { Folder } from "./folder.ts";
 export type { LogHistory } from "./log-history.ts";
-export { VERSION_FOLDER, isHistoryFile } from "./file-names.ts";
+export { VERSION_FOLDER, isHistoryFile, parseLogNames, parseSnapshotNames } from "./file-names.ts";
 export { inspectLogFile, repairLogFile } from "./log-inspection.ts";
-export type { LogInspection } from "./log-inspection.ts";
+export type { InspectedRecord, LogInspection } from "./log-inspection.ts";
 export { isNextZxid } from "./log-folder.ts";
 export {
   LOG_HEADER_BYTES,

@@ -133,3 +133,11 @@ test("counterOf() undoes what servers do to the number before clients see it", (
     ),
   );
 });
+
+test("with keepsPresent, only missing nodes are created, also beside an ephemeral one", () => {
+  const acl = [{ perms: 1, id: { scheme: "world", id: "anyone" } }];
+  const wanted = [node("", { data: Buffer.from("old"), acl }), node("/gone"), node("/taken")];
+  const present = [live("", { data: Buffer.from("new") }), live("/taken", { isEphemeral: true })];
+  const plan = planImport(wanted, present, { ...options, keepsPresent: true });
+  expect(describePlan(plan)).toEqual(["create /app/gone"]);
+});

@@ -9,38 +9,24 @@ import {
   writeFileSync,
 } from "node:fs";
 import { join } from "node:path";
-import { Command } from "commander";
 import { expect, test } from "vitest";
 import {
-  registerBackup,
   registerDecrypt,
   registerInspect,
   registerRecover,
+  registerRestore,
 } from "../../src/cli/index.ts";
 import { loadServerConfig } from "../../src/config/index.ts";
-import { systemClock as clock } from "../../src/main/system-clock.ts";
 import { fixtureFolder, readFixture } from "../storage/support/storage-world.ts";
 import { idOf, writeKeys } from "../support/disk-keys.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
+import { linesOf } from "./support/run-commands.ts";
 
 const LOG = "log.100000001";
 
 async function run(...words: string[]): Promise<string[]> {
-  const lines: string[] = [];
-  const print = (line: string): void => void lines.push(line.replaceAll(/ +/gu, " "));
-  const program = new Command().exitOverride();
-  registerInspect(program, { print });
-  registerDecrypt(program, { print });
-  registerRecover(program, { print, loadServerConfig });
-  registerBackup(program, {
-    env: {},
-    print,
-    clock,
-    stderr: process.stderr,
-    onStopSignal: () => undefined,
-  });
-  await program.parseAsync(words, { from: "user" });
-  return lines;
+  const commands = [registerInspect, registerDecrypt, registerRecover, registerRestore];
+  return (await linesOf(commands, words)).map((line) => line.replaceAll(/ +/gu, " "));
 }
 
 function layOut() {

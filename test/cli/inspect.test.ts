@@ -4,30 +4,14 @@
 import { cpSync, existsSync, readFileSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
-import { Command } from "commander";
 import { describe, expect, test } from "vitest";
 import { registerInspect } from "../../src/cli/index.ts";
 import { fixtureFolder } from "../storage/support/storage-world.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
+import { linesOf, runCommands } from "./support/run-commands.ts";
 
-/** Runs a command and returns the lines that it prints. */
-async function inspect(...words: string[]): Promise<string[]> {
-  const { lines, error } = await tryInspect(...words);
-  if (error !== undefined) throw error as Error;
-  return lines;
-}
-
-async function tryInspect(...words: string[]): Promise<{ lines: string[]; error: unknown }> {
-  const lines: string[] = [];
-  const program = new Command().exitOverride();
-  registerInspect(program, { print: (line) => lines.push(line) });
-  try {
-    await program.parseAsync(["inspect", ...words], { from: "user" });
-    return { lines, error: undefined };
-  } catch (error) {
-    return { lines, error };
-  }
-}
+const inspect = (...words: string[]) => linesOf([registerInspect], ["inspect", ...words]);
+const tryInspect = (...words: string[]) => runCommands([registerInspect], ["inspect", ...words]);
 
 const fixture = (name: string): string => join(fixtureFolder, name);
 
@@ -162,6 +146,25 @@ describe("inspect summary and compare", () => {
     expect((await tryInspect("summary", file, "/", "x")).error).toMatchObject({ code: "usage" });
   });
 
+  test("--json has the figures of the text", async () => {
+    const files = [fixture("snapshot.100000017"), fixture("snapshot.200000010")];
+    expect(await inspect("summary", files[1]!, "/first", "--json")).toEqual([
+      '{"subtrees":[{"path":"/first","below":8,"bytes":214}]}',
+    ]);
+    const [line = ""] = await inspect("compare", ...files, "-n", "10", "-b", "1000", "--json");
+    expect(JSON.parse(line)).toEqual({
+      left: { nodes: 15, bytes: 362 },
+      right: { nodes: 25, bytes: 577 },
+      onlyLeft: 0,
+      onlyRight: 10,
+      changed: 0,
+      subtrees: [
+        { path: "/", nodes: 25, bytes: 577, nodesAdded: 10, bytesAdded: 215 },
+        { path: "/second", nodes: 10, bytes: 215, nodesAdded: 10, bytesAdded: 215 },
+      ],
+    });
+  });
+
   test("compare shows differences that reach a threshold", async () => {
     const files = [fixture("snapshot.100000017"), fixture("snapshot.200000010")];
     const lines = await inspect("compare", ...files, "--nodes", "10", "--bytes", "1000");
@@ -189,6 +192,9 @@ describe("inspect verify", () => {
     expect(lines).toContain("lastZxid: 0x200000012");
     expect(lines).toContain("digest: 0xae3cc2a2d");
     expect(lines).toContain("nodes: 25");
+    const [json = ""] = await inspect("verify", dataDir, "--json");
+    const fields = Object.entries(JSON.parse(json) as Record<string, string | number>);
+    expect(fields.map(([name, value]) => `${name}: ${value}`)).toEqual(lines);
   });
 
   test("does not change damaged files", async () => {
@@ -199,8 +205,8 @@ describe("inspect verify", () => {
     const log = join(folder, "version-2", "log.200000012");
     writeFileSync(log, readFileSync(log).subarray(0, 100));
     const names = readdirSync(join(folder, "version-2"));
-    const lines = await inspect("verify", folder);
-    expect(lines.filter((line) => line.startsWith("warning: "))).toHaveLength(2);
+    const { lines, remarks } = await tryInspect("verify", folder);
+    expect(remarks.filter((line) => line.startsWith("warning: "))).toHaveLength(2);
     expect(lines).toContain("lastZxid: 0x200000011");
     expect(readdirSync(join(folder, "version-2"))).toEqual(names);
     expect(readFileSync(log)).toHaveLength(100);

@@ -2,8 +2,9 @@
 import { renameSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { runDecrypt } from "../../src/cli/run-decrypt.ts";
+import { registerDecrypt } from "../../src/cli/index.ts";
 import { listNeededKeys } from "../../src/storage/index.ts";
+import { linesOf } from "../cli/support/run-commands.ts";
 import { idOf, writeKeys } from "../support/disk-keys.ts";
 import { connect } from "../support/strict-client.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
@@ -30,7 +31,8 @@ await describeWithPeers("Decrypted files", [() => installApacheZooKeeper("3.9")]
     const needed = await listNeededKeys([dataFolder]);
     expect(new Set(needed.map(({ keyId }) => keyId))).toEqual(new Set([idOf(1)]));
     renameSync(dataFolder, `${dataFolder}-encrypted`);
-    await runDecrypt(`${dataFolder}-encrypted`, dataFolder, { keyFile }, () => undefined);
+    const words = ["decrypt", `${dataFolder}-encrypted`, dataFolder, "--key-file", keyFile];
+    await linesOf([registerDecrypt], words);
     await group.start("apache");
     expect(await dumpTree(address)).toEqual(expected);
   });

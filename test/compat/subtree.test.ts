@@ -2,7 +2,7 @@
  * Parts of a tree that move between Ensemble and Apache ZooKeeper servers, in both directions, with
  * everything that a client cannot see.
  */
-import { readFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { CommandRun } from "../integration/support/command-run.ts";
@@ -49,7 +49,8 @@ await describeWithPeers("Parts of a tree", [installApacheZooKeeper], () => {
   const run = async (kind: Kind, ...args: string[]): Promise<string> => {
     const { folder, connectString } = groupOf("apache");
     const servers = kind === "apache" ? connectString : groupOf(kind).connectString;
-    const command = new CommandRun(folder, ...args, "-s", servers, "--auth", "digest:me:secret");
+    writeFileSync(path.join(folder, "me.auth"), "digest:me:secret\n");
+    const command = new CommandRun(folder, ...args, "-s", servers, "--auth-file", "me.auth");
     expect(await command.exit, command.output).toBe(0);
     return command.output;
   };

@@ -1,11 +1,10 @@
 /** An archiver that follows an ensemble with TLS between its servers. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { Command } from "commander";
 import { expect, test } from "vitest";
 import { FolderStore, listEnsembles } from "../../src/backup/index.ts";
 import { registerBackup } from "../../src/cli/backup.ts";
-import { systemClock } from "../../src/main/system-clock.ts";
+import { linesOf } from "../cli/support/run-commands.ts";
 import { MountedSecret } from "../support/mounted-secret.ts";
 import { TlsMember, authority, whenServing } from "./support/tls-member.ts";
 
@@ -16,21 +15,8 @@ test("an archiver needs TLS and the name of a guest", { timeout: 120_000 }, asyn
   const { address } = await whenServing(members);
   const secret = new MountedSecret({ own, trusted: [authority] });
   const [file, archive] = [join(secret.folder, "tls.cfg"), join(secret.folder, "archive")];
-  const create = (...flags: string[]): Promise<unknown> => {
-    const ignore = (): void => undefined;
-    const program = new Command();
-    const stderr = { isTTY: false, write: ignore };
-    registerBackup(program, {
-      env: {},
-      clock: systemClock,
-      print: ignore,
-      stderr,
-      onStopSignal: ignore,
-    });
-    return program.parseAsync(["backup", "create", archive, "-s", address, ...flags], {
-      from: "user",
-    });
-  };
+  const create = (...flags: string[]): Promise<unknown> =>
+    linesOf([registerBackup], ["backup", "create", archive, "-s", address, ...flags]);
   await expect(create()).rejects.toThrow("the archiver needs --quorum-tls");
   await expect(create("--quorum-tls", file)).rejects.toThrow("a file with ssl.quorum.* lines");
   writeFileSync(file, secret.lines());

@@ -1,12 +1,9 @@
 /** The commands that are clients, against a server that requires TLS and a SASL login. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { PassThrough } from "node:stream";
-import { text } from "node:stream/consumers";
-import { Command } from "commander";
 import { expect, test } from "vitest";
 import { registerMirror, registerShell, registerSubtree } from "../../src/cli/index.ts";
-import { systemClock } from "../../src/main/system-clock.ts";
+import { linesOf } from "../cli/support/run-commands.ts";
 import { TestAuthority, pkcs12Of } from "../support/certificates.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { startInProcess } from "./support/in-process-server.ts";
@@ -40,15 +37,10 @@ java.security.auth.login.config=${folder}/jaas
 sessionRequireClientSASLAuth=true`);
   const address = `127.0.0.1:${server.secureClientPort}`;
   const run = async (command: string, line: string): Promise<string> => {
-    const [stdin, stdout, stderr] = [new PassThrough(), new PassThrough(), new PassThrough()];
-    const program = new Command("ensemble").exitOverride();
-    const deps = { stdin, stdout, stderr, env, clock: systemClock };
-    registerShell(program, deps);
-    registerSubtree(program, deps);
     const words = `${command} --tls-ca @ca --sasl-user bob -s ${address} -t 40000 ${line}`;
     const args = words.split(" ").map((word) => word.replace("@", `${folder}/`));
-    await program.parseAsync(args, { from: "user" });
-    return text(stdout.end());
+    const lines = await linesOf([registerShell, registerSubtree], args, { env });
+    return lines.map((each) => `${each}\n`).join("");
   };
   return { run, address, folder };
 }
@@ -74,27 +66,19 @@ test("a wrong password is reported", async () => {
 test("a mirror has a certificate and a password for each side", async () => {
   const { run, address, folder } = await start();
   await run("shell", "--tls-cert @both create /a hello sasl:bob:cdrwa");
-  const program = new Command("ensemble").exitOverride();
   const passwords = {
     ENSEMBLE_SOURCE_SASL_PASSWORD: "green",
     ENSEMBLE_TARGET_SASL_PASSWORD: "green",
   };
-  const ignore = (): void => undefined;
-  registerMirror(program, {
-    env: passwords,
-    clock: systemClock,
-    host: "here",
-    print: ignore,
-    onStopSignal: ignore,
-  });
   const access = ["source", "target"].flatMap((side) => [
     `--${side}-tls-ca=${folder}/ca`,
     `--${side}-tls-cert=${folder}/both`,
     `--${side}-sasl-user=bob`,
   ]);
-  await program.parseAsync(
+  await linesOf(
+    [(program, deps) => registerMirror(program, { ...deps, host: "here" })],
     ["mirror", "start", "--once", `${address}/a`, `${address}/b`, ...access],
-    { from: "user" },
+    { env: passwords },
   );
   expect(await run("shell", "--tls-cert @both get /b")).toBe("hello\n");
 });

@@ -2,7 +2,7 @@
  * A part of a tree as text, and back: the commands as users run them, against real servers that
  * other clients use at the same time.
  */
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
@@ -23,6 +23,7 @@ beforeAll(async () => {
   folder = mkdtempSync(path.join(tmpdir(), "ensemble-subtree-"));
   ensemble = await TestEnsemble.start(3, { reconfigEnabled: "true", extendedTypesEnabled: "true" });
   client = await connect(ensemble.connectString());
+  writeFileSync(path.join(folder, "me.auth"), "digest:me:secret\n");
 });
 
 afterAll(async () => {
@@ -31,7 +32,7 @@ afterAll(async () => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-const connection = (): string[] => ["-s", ensemble.connectString(), "--auth", "digest:me:secret"];
+const connection = (): string[] => ["-s", ensemble.connectString(), "--auth-file", "me.auth"];
 
 async function run(...args: string[]): Promise<{ code: number | null; output: string }> {
   const command = new CommandRun(folder, ...args);
@@ -105,7 +106,7 @@ test("all kinds of nodes come back equal after a deletion", async () => {
   const stranger = await run("export", "/app", "-s", ensemble.connectString());
   expect(stranger.code).toBe(1);
   expect(stranger.output).toContain("Cannot read '/app/mine");
-  expect(stranger.output).toContain("--auth");
+  expect(stranger.output).toContain("--auth-file");
   const seen = await done("export", "/app", ...connection());
   expect(seen).toContain('"consistent":true,"kinds":false,"ephemeralsLeftOut":1');
   const report = await done("export", "/app", ...connection(), "--exact", "-o", "before");
@@ -310,7 +311,7 @@ test("what the servers refuse is explained", async () => {
   const copied = await run("import", "locked", ...connection(), "--to", "/unlocked");
   expect(copied.code).toBe(1);
   expect(copied.output).toMatch(
-    /Cannot import '\/unlocked\/below': .* Give an identity with --auth/u,
+    /Cannot import '\/unlocked\/below': .* Give an identity with --auth-file/u,
   );
 
   await client.create("/small");

@@ -9,22 +9,26 @@ export interface ServerFlags {
   readonly sessionTimeout: string;
 }
 
+export function serverOption(description: string): Option {
+  return new Option("-s, --server <servers>", description)
+    .env("ENSEMBLE_SERVER")
+    .default("127.0.0.1:2181");
+}
+
 /** Adds `--server`, the time limits, and the options for TLS and logins. */
 export function addServerOptions(
   command: Command,
   { timeoutMs = 10_000, sessionTimeoutMs = 30_000 } = {},
 ): Command {
   command
-    .addOption(
-      new Option("-s, --server <servers>", "host:port,host:port/chroot")
-        .env("ENSEMBLE_SERVER")
-        .default("127.0.0.1:2181"),
-    )
+    .optionsGroup("Server:")
+    .addOption(serverOption("host:port,host:port/chroot"))
     .option("-t, --timeout <ms>", "how long to search for a server", String(timeoutMs))
     .option(
       "--session-timeout <ms>",
       "how long servers keep a silent session",
       String(sessionTimeoutMs),
-    );
+    )
+    .optionsGroup("");
   return addAccessOptions(command);
 }

@@ -2,6 +2,7 @@
 import type { ArchiverOptions } from "../../backup/index.ts";
 import type { Clock } from "../../base/index.ts";
 import { ConfigError, parseQuorumTls, readTextFile } from "../../config/index.ts";
+import type { Output } from "../output/output.ts";
 import { printingLogger } from "../printing-logger.ts";
 
 /**
@@ -12,12 +13,12 @@ import { printingLogger } from "../printing-logger.ts";
 export async function createTlsDialler(
   file: string,
   clock: Clock,
-  print: (line: string) => void,
+  output: Output,
 ): Promise<ArchiverOptions["dial"]> {
   const text = readTextFile(file, "properties");
   if (text === null) throw new ConfigError({ file, expected: "a file with ssl.quorum.* lines" });
   const { Credentials, dialTls } = await import("../../server/index.ts");
-  const logger = printingLogger(print);
+  const logger = printingLogger(output);
   const credentials = new Credentials(parseQuorumTls(text, file), { use: "quorum", clock, logger });
   return (host, port, connected) =>
     dialTls(credentials, { host, port }).once("secureConnect", connected);

@@ -16,19 +16,36 @@ import {
 import type {
   ArchiverEvent,
   ArchiverOptions,
+  StoreKeys,
   UpkeepEvent,
   UpkeepOptions,
 } from "../../backup/index.ts";
-import { formatHex } from "../../wire/index.ts";
 import { readAccess } from "../access/read-access.ts";
-import type { BackupDeps, CreateFlags, FollowFlags } from "./backup-deps.ts";
+import { readCount } from "../option-values.ts";
+import type { CommandDeps } from "../output/command-deps.ts";
+import { formatJsonLine } from "../output/json-line.ts";
+import { Output } from "../output/output.ts";
+import type { OutputFlags } from "../output/output.ts";
 import { describeArchiverEvent } from "./describe-archiver-event.ts";
+import { momentOf } from "./moment-text.ts";
 import { createTlsDialler } from "./quorum-tls.ts";
 import { readPort } from "./read-port.ts";
-import { readCount } from "../option-values.ts";
 import { readRetention } from "./read-retention.ts";
 import type { RetentionFlags } from "./read-retention.ts";
-import { withProgress } from "./with-progress.ts";
+import { watchStore } from "./watch-store.ts";
+
+/** Flags of the commands that follow an ensemble. */
+interface FollowFlags extends StoreKeys, OutputFlags {
+  readonly server: string;
+  readonly name: string;
+  readonly id: string;
+  readonly observerPort?: string;
+  readonly quorumTls?: string;
+}
+
+export interface CreateFlags extends FollowFlags {
+  readonly report?: string;
+}
 
 export interface ArchiveFlags extends FollowFlags, RetentionFlags {
   readonly schedule?: string;
@@ -49,29 +66,34 @@ const SECOND_SID_OFFSET = 100n;
 export async function runCreate(
   archive: string,
   flags: CreateFlags,
-  deps: BackupDeps,
+  deps: CommandDeps,
 ): Promise<void> {
-  const options = await readOptions(archive, flags, deps);
-  await withProgress(options.store, flags, deps, async (store, print) => {
-    const { ensemble, manifest } = await createBase({ ...options, store });
-    if (flags.report !== undefined) {
-      const { exactFrom, timeMs, nodeCount } = manifest;
-      const time = new Date(timeMs).toISOString();
-      const report = { ensemble, zxid: formatHex(exactFrom), time, nodeCount };
-      // Not written aside: the file may be a mount of its own, as in a pod.
-      await writeFile(flags.report, `${JSON.stringify(report)}\n`);
-    }
-    print(describeArchiverEvent({ kind: "base", ensemble, manifest }) ?? "");
-  });
+  const output = new Output(flags, deps);
+  const options = await readOptions(archive, flags, deps, output);
+  const { ensemble, manifest } = await watchStore(options.store, output, (store) =>
+    createBase({ ...options, store }),
+  );
+  const { exactFrom: zxid, timeMs, nodeCount } = manifest;
+  const base = { ensemble, ...momentOf({ zxid, timeMs }), nodeCount };
+  // Not written aside: the file may be a mount of its own, as in a pod.
+  if (flags.report !== undefined) await writeFile(flags.report, `${formatJsonLine(base)}\n`);
+  output.result(base, () => [describeArchiverEvent({ kind: "base", ensemble, manifest }) ?? ""]);
 }
 
 /** Resolves after a requested stop. */
 export async function runArchive(
   archive: string,
   flags: ArchiveFlags,
-  { clock, print, env, onStopSignal }: BackupDeps,
+  deps: CommandDeps,
 ): Promise<void> {
-  const options = await readOptions(archive, flags, { clock, print, env });
+  const { clock, onStopSignal } = deps;
+  const output = new Output(flags, deps);
+  const tell = (event: string, message: string): void => {
+    output.result({ time: new Date(clock.wallMs()).toISOString(), event, message }, () => [
+      message,
+    ]);
+  };
+  const options = await readOptions(archive, flags, deps, output);
   const { store, sid } = options;
   const status = new ArchiverStatus(store, clock);
   let last = "";
@@ -79,7 +101,7 @@ export async function runArchive(
     status.receive(event);
     const line = describeArchiverEvent(event) ?? last;
     // While no server answers, each try fails in the same way.
-    if (line !== last) print(line);
+    if (line !== last) tell(event.kind, line);
     last = line;
   };
   const { schedule, timeZone, baseAfter, healthPort, recipient = [], identity = [] } = flags;
@@ -104,7 +126,7 @@ export async function runArchive(
   const server =
     healthPort === undefined ? null : new StatusServer(status, createArchiverRegistry(status));
   const port = await server?.listen(readPort("--health-port", healthPort ?? ""));
-  if (port !== undefined) print(`Status: http://127.0.0.1:${port}/status`);
+  if (port !== undefined) tell("listening", `Status: http://127.0.0.1:${port}/status`);
   const stop = new AbortController();
   onStopSignal(() => {
     stop.abort();
@@ -116,7 +138,8 @@ export async function runArchive(
 async function readOptions(
   archive: string,
   flags: FollowFlags,
-  { clock, print, env }: Pick<BackupDeps, "clock" | "print" | "env">,
+  { clock, env }: CommandDeps,
+  output: Output,
 ): Promise<ArchiverOptions> {
   const { server, name, id, observerPort, quorumTls, ...keys } = flags;
   // Wrong options end the command here. Each connection reads the files again, as they may change.
@@ -136,7 +159,7 @@ async function readOptions(
     name,
     sid: BigInt(id),
     clock,
-    dial: quorumTls === undefined ? undefined : await createTlsDialler(quorumTls, clock, print),
+    dial: quorumTls === undefined ? undefined : await createTlsDialler(quorumTls, clock, output),
     findMembers: async () => {
       const members = await findMembers(server, readAccess(flags, env));
       // Followers accept learners at this port, and the leader does not.

@@ -1,7 +1,8 @@
 /** `ensemble backup keygen`: makes the keys of an encrypted archive. */
 import { createIdentity } from "../../backup/index.ts";
+import type { Output } from "../output/output.ts";
 
-/** Prints the public key alone, so that the output can become a file for `--recipient`. */
-export async function runKeygen(file: string, print: (line: string) => void): Promise<void> {
-  print(await createIdentity(file));
+/** The text is the public key alone, so that it can become a file for `--recipient`. */
+export async function runKeygen(file: string, output: Output): Promise<void> {
+  output.result({ file, publicKey: await createIdentity(file) }, ({ publicKey }) => [publicKey]);
 }

@@ -6,47 +6,44 @@ import {
   openStore,
   verifyStretch,
 } from "../../backup/index.ts";
-import type { Moment, StoreKeys } from "../../backup/index.ts";
+import type { StoreKeys } from "../../backup/index.ts";
+import type { Output } from "../output/output.ts";
 import { listAll } from "./choose-ensemble.ts";
-import { formatHex } from "../../wire/index.ts";
-import type { BackupDeps } from "./backup-deps.ts";
-import { withProgress } from "./with-progress.ts";
-import type { ProgressFlags } from "./with-progress.ts";
+import { describeMoment, momentOf } from "./moment-text.ts";
+import type { ShownMoment } from "./moment-text.ts";
+import { watchStore } from "./watch-store.ts";
 
-type Print = (line: string) => void;
+interface ShownRange {
+  readonly ensemble: string;
+  readonly from: ShownMoment;
+  readonly to: ShownMoment;
+}
 
-export async function runList(archive: string, isJson: boolean, print: Print): Promise<void> {
+export async function runList(archive: string, output: Output): Promise<void> {
   const store = await openStore(archive);
   for (const ensemble of await listAll(store)) {
     const ranges = joinStretches(await findStretches(store, await openArchive(store, ensemble)));
     for (const { from, to } of ranges) {
-      if (isJson) print(JSON.stringify({ ensemble, from: toJson(from), to: toJson(to) }));
-      else print(`${ensemble}: ${describeMoment(from)} to ${describeMoment(to)}`);
+      const range = { ensemble, from: momentOf(from), to: momentOf(to) };
+      output.result(range, () => [describeRange(range)]);
     }
   }
 }
 
 /** @throws BackupError for the first object that is damaged or missing. */
-export async function runVerify(
-  archive: string,
-  flags: StoreKeys & ProgressFlags,
-  deps: BackupDeps,
-): Promise<void> {
-  await withProgress(await openStore(archive, flags), flags, deps, async (store, print) => {
+export async function runVerify(archive: string, keys: StoreKeys, output: Output): Promise<void> {
+  await watchStore(await openStore(archive, keys), output, async (store) => {
     for (const ensemble of await listAll(store)) {
       for (const stretch of await findStretches(store, await openArchive(store, ensemble))) {
         const { exactFrom: zxid, timeMs } = stretch.base;
-        const end = await verifyStretch(store, stretch);
-        print(`${ensemble}: ${describeMoment({ zxid, timeMs })} to ${describeMoment(end)}: good`);
+        const to = momentOf(await verifyStretch(store, stretch));
+        const range = { ensemble, from: momentOf({ zxid, timeMs }), to, state: "good" };
+        output.result(range, (_, paint) => [`${describeRange(range)}: ${paint("good", "good")}`]);
       }
     }
   });
 }
 
-export function describeMoment({ zxid, timeMs }: Moment): string {
-  return `${new Date(timeMs).toISOString()} (${formatHex(zxid)})`;
-}
-
-function toJson({ zxid, timeMs }: Moment): object {
-  return { zxid: formatHex(zxid), time: new Date(timeMs).toISOString() };
+function describeRange({ ensemble, from, to }: ShownRange): string {
+  return `${ensemble}: ${describeMoment(from)} to ${describeMoment(to)}`;
 }

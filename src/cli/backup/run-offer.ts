@@ -5,14 +5,15 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import path from "node:path";
 import { offerRestored, openStore, portOf, restore } from "../../backup/index.ts";
+import type { CommandDeps } from "../output/command-deps.ts";
+import { Output } from "../output/output.ts";
 import { printingLogger } from "../printing-logger.ts";
-import type { BackupDeps } from "./backup-deps.ts";
 import { chooseEnsemble } from "./choose-ensemble.ts";
 import { readPort } from "./read-port.ts";
-import { readTarget, readZxid } from "./run-restore.ts";
-import type { RestoreFlags } from "./run-restore.ts";
+import { readTarget, readZxid } from "./read-target.ts";
+import type { MomentFlags } from "./read-target.ts";
 
-export interface OfferFlags extends RestoreFlags {
+export interface OfferFlags extends MomentFlags {
   readonly token: string;
   readonly port: string;
   readonly lastZxid?: string;
@@ -23,10 +24,11 @@ export async function runOffer(
   archive: string,
   folder: string,
   flags: OfferFlags,
-  { print, onStopSignal }: BackupDeps,
+  deps: CommandDeps,
 ): Promise<void> {
+  const output = new Output(flags, deps);
   const stopped = Promise.withResolvers<undefined>();
-  onStopSignal(() => stopped.resolve(undefined));
+  deps.onStopSignal(() => stopped.resolve(undefined));
   const port = readPort("--port", flags.port);
   const target = readTarget(flags);
   const store = await openStore(archive, flags);
@@ -34,11 +36,13 @@ export async function runOffer(
   const lastZxid = flags.lastZxid === undefined ? 0n : readZxid("--last-zxid", flags.lastZxid);
   const dataDir = await mkdtemp(path.join(folder, "restored-"));
   try {
-    const logger = printingLogger(print);
+    const logger = printingLogger(output);
     const restored = await restore({ store, ensemble, target, dataDir, logger, lastZxid });
     const { token } = flags;
     const server = await offerRestored({ dataDir, restored, archive: ensemble, token, port });
-    print(`Offering ${restored.nodeCount} nodes of ${ensemble} at port ${portOf(server)}`);
+    output.result({ ensemble, nodeCount: restored.nodeCount, port: portOf(server) }, (offer) => [
+      `Offering ${offer.nodeCount} nodes of ${ensemble} at port ${offer.port}`,
+    ]);
     await stopped.promise;
     server.close();
     server.closeAllConnections();

@@ -1,14 +1,15 @@
 /** `ensemble backup serve`: a moment of the past as a server that clients can read. */
 import { openStore, readMoment } from "../../backup/index.ts";
+import type { CommandDeps } from "../output/command-deps.ts";
+import { Output } from "../output/output.ts";
 import { printingLogger } from "../printing-logger.ts";
-import type { BackupDeps } from "./backup-deps.ts";
 import { chooseEnsemble } from "./choose-ensemble.ts";
+import { describeMoment, momentOf } from "./moment-text.ts";
 import { readPort } from "./read-port.ts";
-import { describeMoment } from "./run-list.ts";
-import { readTarget } from "./run-restore.ts";
-import type { RestoreFlags } from "./run-restore.ts";
+import { readTarget } from "./read-target.ts";
+import type { MomentFlags } from "./read-target.ts";
 
-export interface ServeFlags extends RestoreFlags {
+export interface ServeFlags extends MomentFlags {
   readonly host: string;
   readonly port: string;
 }
@@ -17,8 +18,10 @@ export interface ServeFlags extends RestoreFlags {
 export async function runServe(
   archive: string,
   flags: ServeFlags,
-  { clock, print, onStopSignal }: BackupDeps,
+  deps: CommandDeps,
 ): Promise<void> {
+  const { clock, onStopSignal } = deps;
+  const output = new Output(flags, deps);
   const stopped = Promise.withResolvers<undefined>();
   onStopSignal(() => {
     stopped.resolve(undefined);
@@ -30,9 +33,17 @@ export async function runServe(
   const ensemble = await chooseEnsemble(store, flags.ensemble);
   const { tree, zxid, timeMs } = await readMoment(store, ensemble, target);
   const { TreeServer } = await import("../../server/index.ts");
-  const server = await TreeServer.start({ tree, host, port, clock, logger: printingLogger(print) });
-  print(`Serving ${ensemble} of ${describeMoment({ zxid, timeMs })} at ${host}:${server.port}`);
-  print("Clients can read, and writes are refused. Press Ctrl-C to stop");
+  const server = await TreeServer.start({
+    tree,
+    host,
+    port,
+    clock,
+    logger: printingLogger(output),
+  });
+  output.result({ ensemble, ...momentOf({ zxid, timeMs }), host, port: server.port }, (served) => [
+    `Serving ${ensemble} of ${describeMoment(served)} at ${host}:${served.port}`,
+    "Clients can read, and writes are refused. Press Ctrl-C to stop",
+  ]);
   await stopped.promise;
   server.stop();
 }

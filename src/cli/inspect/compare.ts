@@ -3,6 +3,7 @@
  * ZooKeeper's counterpart is SnapshotComparer, which has the same thresholds.
  */
 import { readKeyFile } from "../../storage/index.ts";
+import type { Output } from "../output/output.ts";
 import { formatTable } from "../output/table.ts";
 import { readTreeSizes } from "./tree-sizes.ts";
 import type { SubtreeSize } from "./tree-sizes.ts";
@@ -15,60 +16,81 @@ export interface Thresholds {
 
 type Sizes = ReadonlyMap<string, SubtreeSize>;
 
-export async function compare(
+interface Comparison {
+  readonly left: Size;
+  readonly right: Size;
+  /** Numbers of nodes. */
+  readonly onlyLeft: number;
+  readonly onlyRight: number;
+  readonly changed: number;
+  readonly subtrees: readonly Difference[];
+}
+
+type Size = Pick<SubtreeSize, "nodes" | "bytes">;
+
+/** The size of a subtree on the right, and how much larger it is than on the left. */
+interface Difference extends Size {
+  readonly path: string;
+  readonly nodesAdded: number;
+  readonly bytesAdded: number;
+}
+
+export async function compareSnapshots(
   leftFile: string,
   rightFile: string,
   { keyFile, ...thresholds }: Thresholds & { readonly keyFile?: string },
-  print: (line: string) => void,
+  output: Output,
 ): Promise<void> {
   const keys = readKeyFile(keyFile);
   const left = await readTreeSizes(leftFile, keys);
   const right = await readTreeSizes(rightFile, keys);
-  for (const line of totals(left, right)) print(line);
-  const rows = differences(left, right, thresholds);
-  if (rows.length === 0) return;
-  print("");
-  const heading = ["PATH", "NODES", "NODES+", "BYTES", "BYTES+"];
-  for (const line of formatTable(heading, rows)) print(line);
-}
-
-function totals(left: Sizes, right: Sizes): string[] {
   const onlyIn = (these: Sizes, others: Sizes): number =>
     [...these.keys()].filter((path) => !others.has(path)).length;
   const changed = [...left].filter(([path, { version }]) => {
     const other = right.get(path);
     return other !== undefined && other.version !== version;
   });
-  const describe = (sizes: Sizes): string => {
-    const { nodes, bytes } = sizes.get("/") ?? { nodes: 0, bytes: 0 };
-    return `${nodes} nodes, ${bytes} bytes`;
+  const comparison = {
+    left: sizeOf(left, "/"),
+    right: sizeOf(right, "/"),
+    onlyLeft: onlyIn(left, right),
+    onlyRight: onlyIn(right, left),
+    changed: changed.length,
+    subtrees: differences(left, right, thresholds),
   };
-  return [
-    `left: ${describe(left)}`,
-    `right: ${describe(right)}`,
-    `only left: ${onlyIn(left, right)} nodes`,
-    `only right: ${onlyIn(right, left)} nodes`,
-    `changed: ${changed.length} nodes`,
-  ];
+  output.result(comparison, formatComparison);
 }
 
-/**
- * Returns the rows of the table: the size of each subtree on the right, and the difference from the
- * left.
- */
-function differences(left: Sizes, right: Sizes, thresholds: Thresholds): string[][] {
-  const none = { nodes: 0, bytes: 0 };
-  const rows: string[][] = [];
-  for (const path of [...new Set([...left.keys(), ...right.keys()])].sort()) {
-    const before = left.get(path) ?? none;
-    const after = right.get(path) ?? none;
-    const nodes = after.nodes - before.nodes;
-    const bytes = after.bytes - before.bytes;
-    if (nodes === 0 && bytes === 0) continue;
-    if (Math.abs(nodes) < thresholds.nodes && Math.abs(bytes) < thresholds.bytes) continue;
-    rows.push([path, String(after.nodes), signed(nodes), String(after.bytes), signed(bytes)]);
-  }
-  return rows;
+function sizeOf(sizes: Sizes, path: string): Size {
+  const { nodes = 0, bytes = 0 } = sizes.get(path) ?? {};
+  return { nodes, bytes };
+}
+
+function differences(left: Sizes, right: Sizes, thresholds: Thresholds): Difference[] {
+  return [...new Set([...left.keys(), ...right.keys()])].sort().flatMap((path) => {
+    const [before, after] = [sizeOf(left, path), sizeOf(right, path)];
+    const nodesAdded = after.nodes - before.nodes;
+    const bytesAdded = after.bytes - before.bytes;
+    if (nodesAdded === 0 && bytesAdded === 0) return [];
+    const isLarge =
+      Math.abs(nodesAdded) >= thresholds.nodes || Math.abs(bytesAdded) >= thresholds.bytes;
+    return isLarge ? { path, ...after, nodesAdded, bytesAdded } : [];
+  });
+}
+
+function formatComparison({ left, right, subtrees, ...counts }: Comparison): string[] {
+  const rows = subtrees.map(({ path, nodes, nodesAdded, bytes, bytesAdded }) => {
+    return [path, String(nodes), signed(nodesAdded), String(bytes), signed(bytesAdded)];
+  });
+  const heading = ["PATH", "NODES", "NODES+", "BYTES", "BYTES+"];
+  return [
+    `left: ${left.nodes} nodes, ${left.bytes} bytes`,
+    `right: ${right.nodes} nodes, ${right.bytes} bytes`,
+    `only left: ${counts.onlyLeft} nodes`,
+    `only right: ${counts.onlyRight} nodes`,
+    `changed: ${counts.changed} nodes`,
+    ...(rows.length === 0 ? [] : ["", ...formatTable(heading, rows)]),
+  ];
 }
 
 function signed(value: number): string {

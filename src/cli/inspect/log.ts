@@ -1,104 +1,129 @@
 /**
- * `ensemble inspect log FILE`: prints the transactions of a log file and verifies their checksums.
- * It can also repair the log: it first reports what a repair would do, and writes the result to
- * another file. ZooKeeper's counterpart is TxnLogToolkit.
+ * `ensemble inspect log FILE`: prints the transactions of a log file, or of all logs of a folder,
+ * and verifies their checksums. It can also repair a log: it first reports what a repair would do,
+ * and writes the result to another file. ZooKeeper's counterpart is TxnLogToolkit.
  */
 import { inspectLogFile, readKeyFile, repairLogFile } from "../../storage/index.ts";
-import type { DiskKeys, LogInspection } from "../../storage/index.ts";
+import type { DiskKeys, InspectedRecord, LogInspection } from "../../storage/index.ts";
 import { WireError, decodeTxn, formatHex, payloadZxid } from "../../wire/index.ts";
-import { describeTxn, formatTxn } from "./format-txn.ts";
+import type { DecodedTxn } from "../../wire/index.ts";
+import { isFolder } from "../did-you-mean.ts";
+import { isFiltering } from "../history/filter-txn.ts";
+import { describeTxn, formatFields } from "../history/format-txn.ts";
+import { describeDamage, findLogs, isDamaged, readLogs } from "../history/log-files.ts";
+import { TxnPrinter } from "../history/txn-printer.ts";
+import type { PrinterFlags } from "../history/txn-printer.ts";
+import type { Output, OutputFlags } from "../output/output.ts";
 import { InspectError } from "./inspect-error.ts";
 import { refuseOtherContent } from "./refuse-other-content.ts";
 
-export interface LogFlags {
-  readonly json?: boolean;
-  readonly data?: boolean;
+export interface LogFlags extends PrinterFlags, OutputFlags {
   readonly recover?: boolean;
   readonly yes?: boolean;
   readonly keyFile?: string;
 }
 
-type Print = (line: string) => void;
-
-/** @throws InspectError `damaged` when the file contains anything but valid records. */
-export async function inspectLog(file: string, flags: LogFlags, print: Print): Promise<void> {
-  await refuseOtherContent(file, "log");
+/** @throws InspectError `damaged` when a file contains anything but valid records. */
+export async function inspectLog(file: string, flags: LogFlags, output: Output): Promise<void> {
   const keys = readKeyFile(flags.keyFile);
-  if (flags.recover === true) await recover(file, keys, flags.yes === true, print);
-  else await dump(file, keys, flags, print);
-}
-
-async function dump(file: string, keys: DiskKeys, flags: LogFlags, print: Print): Promise<void> {
-  const found = await inspectLogFile(file, keys, ({ payload, offset, isProven }) => {
-    const line = formatRecord(payload, flags);
-    if (flags.json === true) print(line);
-    else print(isProven ? line : `WRONG CHECKSUM at offset ${offset}: ${line}`);
-  });
-  if (flags.json !== true) print(summaryOf(found));
-  if (isDamaged(found)) throw new InspectError("damaged", damageOf(file, found));
-}
-
-/**
- * Formats a record. If its checksum is wrong, or right by accident, it may not be a transaction.
- */
-function formatRecord(payload: Buffer, { json, data }: LogFlags): string {
-  try {
-    const decoded = decodeTxn(payload);
-    if (json !== true) return formatTxn(decoded, data === true);
-    return JSON.stringify(describeTxn(decoded, data === true));
-  } catch (error) {
-    if (!(error instanceof WireError)) throw error;
-    const bytes = payload.length;
-    if (json === true) return JSON.stringify({ undecodable: error.message, bytes });
-    return `undecodable transaction of ${bytes} bytes: ${error.message}`;
+  if (flags.recover === true && (isFolder(file) || isFiltering(flags))) {
+    throw new InspectError("usage", "--recover repairs a whole log: expected a file and no filter");
   }
+  if (isFolder(file)) return dumpFolder(file, keys, flags, output);
+  await refuseOtherContent(file, "log");
+  if (flags.recover === true) return recover(file, keys, flags.yes === true, output);
+  return dump(file, keys, flags, output);
+}
+
+async function dumpFolder(
+  folder: string,
+  keys: DiskKeys,
+  flags: LogFlags,
+  output: Output,
+): Promise<void> {
+  const printer = new TxnPrinter(flags, output);
+  const read = await readLogs(await findLogs(folder), keys, (decoded) => printer.add(decoded));
+  printer.end();
+  if (!isFiltering(flags)) output.remark(`${read.txnCount} transactions in ${read.fileCount} logs`);
+  for (const gap of read.gaps) output.remark(gap);
+  if (read.damage.length > 0) throw new InspectError("damaged", read.damage.join("\n"));
+}
+
+async function dump(file: string, keys: DiskKeys, flags: LogFlags, output: Output): Promise<void> {
+  const printer = new TxnPrinter(flags, output);
+  const found = await inspectLogFile(file, keys, (record) => {
+    const decoded = tryDecode(record.payload);
+    if (record.isProven && !(decoded instanceof WireError)) return printer.add(decoded);
+    // No filter applies, because any field of such a record may be wrong.
+    printDoubtful(record, flags.data === true, output);
+    return output.whenDrained();
+  });
+  printer.end();
+  // Each line of JSON is a transaction, and so is each line of a filter's result.
+  if (!output.isJson && !isFiltering(flags)) printSummary(found, output);
+  if (isDamaged(found)) throw new InspectError("damaged", describeDamage(file, found));
 }
 
 async function recover(
   file: string,
   keys: DiskKeys,
   isConfirmed: boolean,
-  print: Print,
+  output: Output,
 ): Promise<void> {
-  const found = await inspectLogFile(file, keys, ({ payload, offset, isProven }) => {
-    if (!isProven) print(`WRONG CHECKSUM at offset ${offset}: ${formatRecord(payload, {})}`);
+  const found = await inspectLogFile(file, keys, (record) => {
+    if (!record.isProven) printDoubtful(record, false, output);
   });
-  print(summaryOf(found));
+  printSummary(found, output);
   if (!isDamaged(found)) {
-    print("Nothing to repair");
+    output.result({ repaired: null }, () => ["Nothing to repair"]);
     return;
   }
-  const target = `${file}.repaired`;
   if (!isConfirmed) {
     const what = "records with a wrong checksum would be taken as they are, unreadable bytes left";
-    throw new InspectError("damaged", `${damageOf(file, found)}; with --yes, ${what} out`);
+    throw new InspectError("damaged", `${describeDamage(file, found)}; with --yes, ${what} out`);
   }
-  let last = 0n;
-  await repairLogFile(file, target, keys);
-  const repaired = await inspectLogFile(target, keys, ({ payload }) => {
-    last = payloadZxid(payload);
+  const repaired = `${file}.repaired`;
+  let lastZxid = 0n;
+  await repairLogFile(file, repaired, keys);
+  const { recordCount } = await inspectLogFile(repaired, keys, ({ payload }) => {
+    lastZxid = payloadZxid(payload);
   });
-  print(`Wrote '${target}', ${repaired.recordCount} transactions up to ${formatHex(last)}`);
-  print(`'${file}' is unchanged`);
+  output.result({ file, repaired, recordCount, lastZxid }, () => [
+    `Wrote '${repaired}', ${recordCount} transactions up to ${formatHex(lastZxid)}`,
+    `'${file}' is unchanged`,
+  ]);
 }
 
-function isDamaged({ unprovenCount, unreadable }: LogInspection): boolean {
-  return unprovenCount > 0 || unreadable !== null;
+/** If the checksum of a record is wrong, or right by accident, it may not be a transaction. */
+function tryDecode(payload: Buffer): DecodedTxn | WireError {
+  try {
+    return decodeTxn(payload);
+  } catch (error) {
+    if (error instanceof WireError) return error;
+    throw error;
+  }
 }
 
-function summaryOf({ recordCount, unprovenCount, endOffset, unreadable }: LogInspection): string {
+/** Prints a record that has a wrong checksum or is no transaction. */
+function printDoubtful(record: InspectedRecord, withData: boolean, output: Output): void {
+  const { payload, offset, isProven } = record;
+  const decoded = tryDecode(payload);
+  const isTxn = !(decoded instanceof WireError);
+  const bytes = payload.length;
+  const fields = isTxn ? describeTxn(decoded, withData) : { undecodable: decoded.message, bytes };
+  const line = isTxn
+    ? formatFields(fields)
+    : `undecodable transaction of ${bytes} bytes: ${decoded.message}`;
+  output.result({ ...fields, ...(!isProven && { wrongChecksumAt: offset }) }, (_, paint) => [
+    isProven ? line : `${paint("bad", "WRONG CHECKSUM")} at offset ${offset}: ${line}`,
+  ]);
+}
+
+function printSummary(summary: LogInspection, output: Output): void {
+  const { recordCount, unprovenCount, endOffset, unreadable } = summary;
   const wrong = unprovenCount === 0 ? "" : `, ${unprovenCount} with a wrong checksum`;
   const rest = unreadable === null ? "" : `, then ${unreadable.bytes} unreadable bytes`;
-  return `${recordCount} transactions${wrong}, up to offset ${endOffset}${rest}`;
-}
-
-function damageOf(file: string, { unprovenCount, endOffset, unreadable }: LogInspection): string {
-  const parts = [];
-  if (unprovenCount > 0) parts.push(`${unprovenCount} records with a wrong checksum`);
-  if (unreadable !== null) {
-    parts.push(
-      `${unreadable.bytes} unreadable bytes at offset ${endOffset} (${unreadable.reason})`,
-    );
-  }
-  return `'${file}' is damaged: ${parts.join(", ")}`;
+  output.result({ summary }, () => [
+    `${recordCount} transactions${wrong}, up to offset ${endOffset}${rest}`,
+  ]);
 }

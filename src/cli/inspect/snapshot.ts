@@ -7,30 +7,28 @@ import { StorageError, readKeyFile, readSnapshotFile } from "../../storage/index
 import type { DiskKeys, SnapshotTrailer } from "../../storage/index.ts";
 import { WireError, formatHex } from "../../wire/index.ts";
 import type { SnapshotNode, SnapshotSink } from "../../wire/index.ts";
-import { timeText } from "./format-txn.ts";
+import { timeText } from "../history/format-txn.ts";
+import type { Output, OutputFlags } from "../output/output.ts";
 import { InspectError } from "./inspect-error.ts";
 import { refuseOtherContent } from "./refuse-other-content.ts";
 
-export interface SnapshotFlags {
-  readonly json?: boolean;
+export interface SnapshotFlags extends OutputFlags {
   readonly data?: boolean;
   readonly summary?: boolean;
   readonly keyFile?: string;
 }
 
-type Print = (line: string) => void;
-
 /** @throws InspectError `damaged` when the file cannot be read to its end. */
 export async function inspectSnapshot(
   file: string,
   flags: SnapshotFlags,
-  print: Print,
+  output: Output,
 ): Promise<void> {
   const counts = { sessions: 0, acls: 0, nodes: 0, ephemerals: 0, dataBytes: 0 };
   const sink: SnapshotSink = {
     session: (sessionId, timeoutMs) => {
       counts.sessions += 1;
-      if (flags.summary !== true) printSession(sessionId, timeoutMs, flags, print);
+      if (flags.summary !== true) printSession(sessionId, timeoutMs, output);
     },
     acl: () => {
       counts.acls += 1;
@@ -39,13 +37,13 @@ export async function inspectSnapshot(
       counts.nodes += 1;
       counts.dataBytes += node.data?.length ?? 0;
       if (isEphemeral(node)) counts.ephemerals += 1;
-      if (flags.summary !== true) printNode(node, flags, print);
+      if (flags.summary !== true) printNode(node, flags, output);
     },
   };
   const trailer = await readSnapshot(file, sink, readKeyFile(flags.keyFile));
-  const totals = { ...counts, ...describeTrailer(trailer) };
-  if (flags.json === true) print(JSON.stringify({ summary: totals }));
-  else for (const [key, value] of Object.entries(totals)) print(`${key}: ${value}`);
+  output.result({ summary: { ...counts, ...describeTrailer(trailer) } }, ({ summary }) =>
+    Object.entries(summary).map(([key, value]) => `${key}: ${value}`),
+  );
 }
 
 /** Reads a snapshot like `readSnapshotFile`, but throws `InspectError` when the file is damaged. */
@@ -69,18 +67,13 @@ function isEphemeral({ stat }: SnapshotNode): boolean {
   return stat.ephemeralOwner !== 0n && stat.ephemeralOwner >> 63n === 0n;
 }
 
-function printSession(
-  sessionId: bigint,
-  timeoutMs: number,
-  { json }: SnapshotFlags,
-  print: Print,
-): void {
-  const session = formatHex(sessionId);
-  if (json === true) print(JSON.stringify({ session, timeoutMs }));
-  else print(`session ${session}, timeout ${timeoutMs} ms`);
+function printSession(session: bigint, timeoutMs: number, output: Output): void {
+  output.result({ session, timeoutMs }, () => [
+    `session ${formatHex(session)}, timeout ${timeoutMs} ms`,
+  ]);
 }
 
-function printNode(node: SnapshotNode, { json, data }: SnapshotFlags, print: Print): void {
+function printNode(node: SnapshotNode, { data }: SnapshotFlags, output: Output): void {
   const { stat } = node;
   const fields = {
     czxid: formatHex(stat.czxid),
@@ -97,12 +90,10 @@ function printNode(node: SnapshotNode, { json, data }: SnapshotFlags, print: Pri
       : { dataLength: node.data?.length ?? 0 }),
   };
   const path = node.path === "" ? "/" : node.path;
-  if (json === true) {
-    print(JSON.stringify({ path, ...fields }));
-    return;
-  }
-  print(path);
-  for (const [key, value] of Object.entries(fields)) print(`  ${key} = ${String(value)}`);
+  output.result({ path, ...fields }, () => [
+    path,
+    ...Object.entries(fields).map(([key, value]) => `  ${key} = ${String(value)}`),
+  ]);
 }
 
 function describeTrailer({ digest, lastZxid }: SnapshotTrailer): Record<string, string> {

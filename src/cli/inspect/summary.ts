@@ -3,6 +3,7 @@
  * each node of a snapshot. ZooKeeper's counterpart is SnapshotRecursiveSummary.
  */
 import { readKeyFile } from "../../storage/index.ts";
+import type { Output } from "../output/output.ts";
 import { formatTable } from "../output/table.ts";
 import { InspectError } from "./inspect-error.ts";
 import { readTreeSizes } from "./tree-sizes.ts";
@@ -17,18 +18,21 @@ interface SummaryOptions {
 export async function summarise(
   file: string,
   { root, depth, keyFile }: SummaryOptions,
-  print: (line: string) => void,
+  output: Output,
 ): Promise<void> {
   const sizes = await readTreeSizes(file, readKeyFile(keyFile));
   if (!sizes.has(root)) throw new InspectError("usage", `'${file}' has no node '${root}'`);
   const prefix = root === "/" ? "/" : `${root}/`;
-  const rows: string[][] = [];
+  const subtrees: { path: string; below: number; bytes: number }[] = [];
   for (const [path, { nodes, bytes }] of sizes) {
     if (path !== root && !path.startsWith(prefix)) continue;
     const level = path === root ? 0 : path.slice(prefix.length).split("/").length;
     if (nodes === 1 && path !== root) continue;
-    if (depth === 0 || level <= depth) rows.push([path, String(nodes - 1), String(bytes)]);
+    if (depth === 0 || level <= depth) subtrees.push({ path, below: nodes - 1, bytes });
   }
-  const order = rows.sort(([left = ""], [right = ""]) => (left < right ? -1 : 1));
-  for (const line of formatTable(["PATH", "BELOW", "BYTES"], order)) print(line);
+  subtrees.sort((left, right) => (left.path < right.path ? -1 : 1));
+  output.result({ subtrees }, () => {
+    const rows = subtrees.map(({ path, below, bytes }) => [path, String(below), String(bytes)]);
+    return formatTable(["PATH", "BELOW", "BYTES"], rows);
+  });
 }

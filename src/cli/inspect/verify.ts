@@ -9,6 +9,7 @@ import { TreeRecovery } from "../../tree/index.ts";
 import { StorageError, readKeyFile, verifyFolders } from "../../storage/index.ts";
 import { formatHex } from "../../wire/index.ts";
 import { findDataFolders } from "../did-you-mean.ts";
+import type { Output } from "../output/output.ts";
 import { printingLogger } from "../printing-logger.ts";
 import { InspectError } from "./inspect-error.ts";
 
@@ -21,12 +22,9 @@ export interface VerifiedFolders {
 }
 
 /** @throws InspectError `damaged` when a server would refuse the folders. */
-export async function verify(
-  folders: VerifiedFolders,
-  print: (line: string) => void,
-): Promise<void> {
+export async function verifyData(folders: VerifiedFolders, output: Output): Promise<void> {
   const target = new TreeRecovery();
-  const logger = printingLogger(print);
+  const logger = printingLogger(output);
   const source = { ...folders, logger, keys: readKeyFile(folders.keyFile) };
   const state = await verifyFolders(source, target).catch((error: unknown) => {
     if (isCorruption(error)) throw new InspectError("damaged", error.message);
@@ -34,13 +32,18 @@ export async function verify(
     throw error;
   });
   const { tree, mismatchCount } = target;
-  print(`snapshot: ${state.snapshotZxid < 0n ? "none" : formatHex(state.snapshotZxid)}`);
-  print(`lastZxid: ${formatHex(state.lastZxid)}`);
-  print(`acceptedEpoch: ${state.acceptedEpoch ?? "none"}`);
-  print(`currentEpoch: ${state.currentEpoch ?? "none"}`);
-  print(`nodes: ${tree.nodeCount - 1}`);
-  print(`sessions: ${tree.globalSessions.size}`);
-  print(`digest: ${formatHex(tree.digest)}`);
+  const found = {
+    snapshot: state.snapshotZxid < 0n ? null : formatHex(state.snapshotZxid),
+    lastZxid: formatHex(state.lastZxid),
+    acceptedEpoch: state.acceptedEpoch,
+    currentEpoch: state.currentEpoch,
+    nodes: tree.nodeCount - 1,
+    sessions: tree.globalSessions.size,
+    digest: formatHex(tree.digest),
+  };
+  output.result(found, () =>
+    Object.entries(found).map(([name, value]) => `${name}: ${value ?? "none"}`),
+  );
   if (mismatchCount === 0) return;
   const last = `the last ${mismatchCount} transactions`;
   throw new InspectError("damaged", `The tree's digest is not the one that ${last} carry`);

@@ -31,7 +31,7 @@ export function describeEvent(event: MirrorEvent): string {
   }
 }
 
-export function describeReport(report: StoredReport): string {
+export function describeReport(report: StoredReport): string[] {
   const { state, source, process, standbyCount, lagSeconds, problemCount, problems } = report;
   const states = {
     running: `running as ${process || "a new process"}, ${standbyCount} standing by`,
@@ -46,7 +46,7 @@ export function describeReport(report: StoredReport): string {
     `Problems: ${problemCount}`,
     ...problems.map((problem) => `  ${describeProblem(problem)}`),
     ...(unlisted > 0 ? [`  and ${unlisted} more, which the mirror's output lists`] : []),
-  ].join("\n");
+  ];
 }
 
 function describeProblem({ kind, path, reason }: Problem): string {

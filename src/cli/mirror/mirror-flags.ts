@@ -1,22 +1,17 @@
 /** The dependencies and flags of the mirror commands. */
-import type { Clock } from "../../base/index.ts";
 import type { ConflictPolicy } from "../../mirror/index.ts";
-import type { Environment } from "../access/access-options.ts";
+import type { CommandDeps } from "../output/command-deps.ts";
+import type { OutputFlags } from "../output/output.ts";
 
-export interface MirrorDeps {
-  readonly env: Environment;
-  readonly clock: Clock;
+export interface MirrorDeps extends CommandDeps {
   /** The name of this machine. */
   readonly host: string;
-  readonly print: (line: string) => void;
-  readonly onStopSignal: (handler: () => void) => void;
 }
 
 /** Flags of all mirror commands. */
-export interface TargetFlags {
+export interface TargetFlags extends OutputFlags {
   readonly timeout: string;
   readonly sessionTimeout: string;
-  readonly json?: boolean;
 }
 
 /** Flags from which the options of the clients are made. */

@@ -1,5 +1,6 @@
 /** Runs `ensemble mirror status`, `stop` and `resume`. They need only the target. */
 import { StoredState, readReport } from "../../mirror/index.ts";
+import { Output } from "../output/output.ts";
 import { describeReport } from "./describe-mirror.ts";
 import type { MirrorDeps, TargetFlags } from "./mirror-flags.ts";
 import { readEnd } from "./read-end.ts";
@@ -8,21 +9,19 @@ export async function runControl(
   command: "status" | "stop" | "resume",
   target: string,
   flags: TargetFlags,
-  { clock, env, print }: MirrorDeps,
+  deps: MirrorDeps,
 ): Promise<void> {
-  const { root, connect } = readEnd("target", target, flags, env);
+  const output = new Output(flags, deps);
+  const { root, connect } = readEnd("target", target, flags, deps.env);
   const client = await connect();
   try {
     const state = await StoredState.open({ client, root });
     if (command === "status") {
-      const report = await readReport(state, clock);
-      print(flags.json === true ? JSON.stringify(report) : describeReport(report));
+      output.result(await readReport(state, deps.clock), describeReport);
     } else {
       await state.setStopped(command === "stop");
       const event = command === "stop" ? "stopped" : "resumed";
-      print(
-        flags.json === true ? JSON.stringify({ event }) : `The mirror into '${root}' is ${event}`,
-      );
+      output.result({ event, root }, () => [`The mirror into '${root}' is ${event}`]);
     }
   } finally {
     await client.close();

@@ -12,6 +12,7 @@ import type { MirrorEvent, MirrorOptions } from "../../mirror/index.ts";
 import { readPort } from "../backup/read-port.ts";
 import { parseAcl } from "../shell/acl-text.ts";
 import { readMs } from "../option-values.ts";
+import { Output } from "../output/output.ts";
 import { describeEvent } from "./describe-mirror.ts";
 import type { MirrorDeps, StartFlags } from "./mirror-flags.ts";
 import { readEnd } from "./read-end.ts";
@@ -25,11 +26,10 @@ export async function runStart(
   deps: MirrorDeps,
 ): Promise<void> {
   const options = readOptions(source, target, flags, deps);
+  const output = new Output(flags, deps);
   const tell = (event: MirrorEvent): void => {
     const time = new Date(deps.clock.wallMs()).toISOString();
-    deps.print(
-      flags.json === true ? JSON.stringify({ time, ...event }) : `${time} ${describeEvent(event)}`,
-    );
+    output.result({ time, ...event }, () => [`${time} ${describeEvent(event)}`]);
   };
   const status = new MirrorStatus(`${deps.host}/${process.pid}`, deps.clock, tell);
   const stop = new AbortController();

@@ -3,6 +3,8 @@
  * that take the place of another program keep that program's codes: `server` has ZooKeeper's, and
  * `lock` has those of `timeout`.
  */
+import { CommanderError } from "commander";
+import type { Command } from "commander";
 import type { ZkErrorCode } from "../../client/index.ts";
 
 export const ExitCode = {
@@ -31,6 +33,16 @@ export class CommandError extends Error {
     this.code = code;
     this.exitCode = ExitCode[code];
   }
+}
+
+/**
+ * Makes the parser throw `CommanderError` with this exit code after it has reported a mistake, and
+ * with 0 after it has printed the help. Subcommands that are added later inherit this.
+ */
+export function setUsageExitCode(command: Command, exitCode: number): Command {
+  return command.exitOverride(({ exitCode: own, code, message }) => {
+    throw new CommanderError(own === 1 ? exitCode : own, code, message);
+  });
 }
 
 const kinds: Partial<Record<ZkErrorCode, FailureKind>> = {

@@ -32,12 +32,14 @@ export type TextPrinter<Result> = (result: Result, paint: Paint) => readonly str
 /** Adds `--json` and `--color` to a command. */
 export function addOutputOptions(command: Command): Command {
   return command
+    .optionsGroup("Output:")
     .option("--json", "print one JSON object per line")
     .addOption(
       new Option("--color <when>", "use colours")
         .choices(["auto", "always", "never"])
         .default("auto"),
-    );
+    )
+    .optionsGroup("");
 }
 
 export class Output {
@@ -66,6 +68,17 @@ export class Output {
     const lines = this.isJson ? [formatJsonLine(result)] : toText(result, this.paint);
     this.progress.end();
     if (lines.length > 0) this.#stdout.write(`${lines.join("\n")}\n`);
+  }
+
+  /**
+   * Returns a promise if the reader is behind, so that a long list does not fill the memory. It
+   * rejects if the reader has closed the pipe.
+   */
+  whenDrained(): Promise<void> | undefined {
+    if (!this.#stdout.writableNeedDrain) return undefined;
+    return new Promise((resolve, reject) => {
+      this.#stdout.write("", (error) => (error ? reject(error) : resolve()));
+    });
   }
 
   /** Prints a line that is not part of the result. */

@@ -1,12 +1,14 @@
 /**
  * Shows how far long work is, in one line that updates itself. It appears after a second, and only
- * on a terminal.
+ * on a terminal. A program can get it as JSON lines.
  */
 import type { Screen } from "./command-deps.ts";
+import { formatJsonLine } from "./json-line.ts";
 import { formatCount, formatDuration } from "./units.ts";
 
 const QUIET_MS = 1000;
 const PAUSE_MS = 100;
+const JSON_PAUSE_MS = 1000;
 const BAR_WIDTH = 10;
 /** Returns to the start of the line, and deletes the line. */
 const CLEAR = "\r\x1b[K";
@@ -39,6 +41,13 @@ export class Progress {
     // A line that wraps could not be removed.
     const { columns = 0 } = this.#stream;
     this.#stream.write(CLEAR + lineOf().slice(0, columns > 0 ? columns - 1 : undefined));
+  }
+
+  /** Writes a line of JSON, if it is time for one; also into a pipe. */
+  report(figures: object): void {
+    if (this.#nowMs() < this.#nextMs) return;
+    this.#nextMs = this.#nowMs() + JSON_PAUSE_MS;
+    this.#stream.write(`${formatJsonLine(figures)}\n`);
   }
 
   /** Removes the line. */

@@ -7,30 +7,33 @@ import {
   SubtreeError,
   createBase,
   exportFromArchive,
+  exportFromServer,
   exportLive,
   findMembers,
   formatSubtree,
+  isServerFolder,
   openStore,
 } from "../../backup/index.ts";
 import type { Subtree } from "../../backup/index.ts";
 import { parseConnectString } from "../../client/index.ts";
+import { readKeyFile } from "../../storage/index.ts";
 import { formatHex, pathProblem } from "../../wire/index.ts";
-import { chooseEnsemble } from "../backup/choose-ensemble.ts";
-import { readTarget } from "../backup/run-restore.ts";
-import type { RestoreFlags } from "../backup/run-restore.ts";
 import { accessOf, connectByFlags } from "../access/connect.ts";
 import type { ConnectFlags } from "../access/connect.ts";
-import { Progress } from "../output/progress.ts";
-import type { SubtreeDeps } from "./subtree-deps.ts";
+import { chooseEnsemble } from "../backup/choose-ensemble.ts";
+import { readTarget } from "../backup/read-target.ts";
+import type { MomentFlags } from "../backup/read-target.ts";
+import { watchStore } from "../backup/watch-store.ts";
+import type { CommandDeps } from "../output/command-deps.ts";
+import { Output } from "../output/output.ts";
+import { printingLogger } from "../printing-logger.ts";
 import { writeFile, writeStream } from "./write-lines.ts";
 
-/** Flags of every export. */
-export interface OutputFlags {
+export interface ArchiveExportFlags extends MomentFlags {
   readonly output?: string;
-  readonly json?: boolean;
 }
 
-export interface ExportFlags extends ConnectFlags, RestoreFlags, OutputFlags {
+export interface ExportFlags extends ConnectFlags, ArchiveExportFlags {
   readonly archive?: string;
   readonly exact?: boolean;
   readonly id: string;
@@ -39,7 +42,7 @@ export interface ExportFlags extends ConnectFlags, RestoreFlags, OutputFlags {
 export async function runExport(
   root: string,
   flags: ExportFlags,
-  deps: SubtreeDeps,
+  deps: CommandDeps,
 ): Promise<void> {
   checkRoot(root);
   if (flags.archive !== undefined) {
@@ -54,17 +57,26 @@ export async function runExport(
   await write(subtree, flags, deps);
 }
 
-/** Exports from an archive. */
+/** Exports from an archive, or from the files of a server. */
 export async function runArchiveExport(
   archive: string,
   root: string,
-  flags: RestoreFlags & OutputFlags,
-  deps: SubtreeDeps,
+  flags: ArchiveExportFlags,
+  deps: CommandDeps,
 ): Promise<void> {
   checkRoot(root);
-  const store = await openStore(archive, flags);
-  const ensemble = await chooseEnsemble(store, flags.ensemble);
-  await write(await exportFromArchive(store, ensemble, root, readTarget(flags)), flags, deps);
+  const target = readTarget(flags);
+  const output = new Output(flags, deps);
+  if (await isServerFolder(archive)) {
+    const folders = { source: archive, logSource: flags.dataLogDir ?? archive };
+    const reading = { logger: printingLogger(output), keys: readKeyFile(flags.keyFile) };
+    await write(await exportFromServer({ ...folders, ...reading, target }, root), flags, deps);
+    return;
+  }
+  const subtree = await watchStore(await openStore(archive, flags), output, async (store) =>
+    exportFromArchive(store, await chooseEnsemble(store, flags.ensemble), root, target),
+  );
+  await write(subtree, flags, deps);
 }
 
 function checkRoot(root: string): void {
@@ -73,9 +85,9 @@ function checkRoot(root: string): void {
   throw new SubtreeError("usage", `Cannot export '${root}': the path is not valid: ${problem}`);
 }
 
-async function readByClient(root: string, flags: ExportFlags, deps: SubtreeDeps): Promise<Subtree> {
+async function readByClient(root: string, flags: ExportFlags, deps: CommandDeps): Promise<Subtree> {
   const client = await connectByFlags(flags, deps.env);
-  const progress = new Progress(deps.stderr, () => deps.clock.monotonicMs());
+  const { progress } = new Output(flags, deps);
   try {
     const timeMs = deps.clock.wallMs();
     const onProgress = progress.of("Nodes read");
@@ -90,7 +102,7 @@ async function readByClient(root: string, flags: ExportFlags, deps: SubtreeDeps)
 async function readExact(
   root: string,
   flags: ExportFlags,
-  { clock, env }: SubtreeDeps,
+  { clock, env }: CommandDeps,
 ): Promise<Subtree> {
   const { server, id } = flags;
   const { chroot } = parseConnectString(server);
@@ -116,17 +128,18 @@ async function readExact(
   }
 }
 
+/** The subtree is the result. If it goes to a file, `--json` prints the file's first line. */
 async function write(
   subtree: Subtree,
-  { output, json = false }: OutputFlags,
-  { stdout, stderr }: SubtreeDeps,
+  flags: ArchiveExportFlags,
+  deps: CommandDeps,
 ): Promise<void> {
-  if (output === undefined) await writeStream(stdout, formatSubtree(subtree));
-  else await writeFile(output, formatSubtree(subtree));
-  if (json) {
-    // The first line describes the file.
+  const output = new Output(flags, deps);
+  if (flags.output === undefined) await writeStream(deps.stdout, formatSubtree(subtree));
+  else await writeFile(flags.output, formatSubtree(subtree));
+  if (output.isJson) {
     const [header = ""] = formatSubtree(subtree);
-    if (output !== undefined) stdout.write(`${header}\n`);
+    if (flags.output !== undefined) await writeStream(deps.stdout, [header]);
     return;
   }
   const { nodes, ephemeralCount, isConsistent, hasKinds, zxid } = subtree;
@@ -138,5 +151,5 @@ async function write(
   if (!hasKinds) {
     remarks.push("Containers and TTL nodes look persistent to a client: see --exact");
   }
-  for (const remark of remarks) stderr.write(`${remark}\n`);
+  for (const remark of remarks) output.remark(remark);
 }

@@ -15,51 +15,51 @@ import { readTextLines } from "../read-text-lines.ts";
 import { connectByFlags } from "../access/connect.ts";
 import type { ConnectFlags } from "../access/connect.ts";
 import { readCount } from "../option-values.ts";
-import { Progress } from "../output/progress.ts";
-import type { SubtreeDeps } from "./subtree-deps.ts";
-import { writeStream } from "./write-lines.ts";
+import type { CommandDeps } from "../output/command-deps.ts";
+import { Output } from "../output/output.ts";
+import type { OutputFlags } from "../output/output.ts";
 
-export interface ImportFlags extends ConnectFlags {
+export interface ImportFlags extends ConnectFlags, OutputFlags {
   readonly to?: string;
   readonly dryRun?: boolean;
+  readonly onlyMissing?: boolean;
   readonly deleteExtra?: boolean;
   readonly raiseMax: string;
   readonly counters: boolean;
-  readonly json?: boolean;
 }
 
 export async function runImport(
   file: string,
   flags: ImportFlags,
-  deps: SubtreeDeps,
+  deps: CommandDeps,
 ): Promise<void> {
   const raiseMax = readCount("--raise-max", flags.raiseMax);
   const subtree = withoutCounters(await readFile(file, deps), flags);
   const options = {
     root: readPlace(flags.to ?? subtree.path),
     deletesExtra: flags.deleteExtra === true,
+    keepsPresent: flags.onlyMissing === true,
     raiseMax,
   };
   const client = await connectByFlags(flags, deps.env);
-  const progress = new Progress(deps.stderr, () => deps.clock.monotonicMs());
+  const output = new Output(flags, deps);
+  const { progress } = output;
   try {
     const call = { client, subtree, options };
     const plan = await compareSubtree({ ...call, onProgress: progress.of("Nodes compared") });
     progress.end();
-    if (flags.dryRun === true) {
-      await writeStream(deps.stdout, linesOf(plan.steps, flags.json === true));
-    } else {
-      await importSubtree({ ...call, onProgress: progress.of("Changes done") }, plan);
-      progress.end();
-    }
-    deps.stdout.write(`${summarise(plan, flags)}\n`);
+    const { dryRun = false } = flags;
+    if (dryRun) await printSteps(plan.steps, output);
+    else await importSubtree({ ...call, onProgress: progress.of("Changes done") }, plan);
+    const { created, changed, deleted, unchanged, extra } = plan;
+    output.result({ dryRun, created, changed, deleted, unchanged, extra }, summarise);
   } finally {
     progress.end();
     await client.close();
   }
 }
 
-async function readFile(file: string, { stdin }: SubtreeDeps): Promise<Subtree> {
+async function readFile(file: string, { stdin }: CommandDeps): Promise<Subtree> {
   const name = file === "-" ? "standard input" : file;
   const parser = new SubtreeParser(name);
   const input = file === "-" ? stdin : createReadStream(file, { highWaterMark: 1024 * 1024 });
@@ -84,19 +84,17 @@ function readPlace(path: string): string {
   throw new SubtreeError("usage", `--to is '${path}': the path is not valid: ${problem}`);
 }
 
-function* linesOf(steps: readonly ImportStep[], isJson: boolean): Generator<string> {
+async function printSteps(steps: readonly ImportStep[], output: Output): Promise<void> {
   for (const step of steps) {
-    if (!isJson) yield describeStep(step);
-    else yield JSON.stringify({ change: step.type, path: step.path });
+    const count = step.type === "raise" ? { count: step.count } : {};
+    output.result({ change: step.type, path: step.path, ...count }, () => [describeStep(step)]);
+    await output.whenDrained();
   }
 }
 
-function summarise(
-  { created, changed, deleted, unchanged, extra }: ImportPlan,
-  { dryRun = false, json = false }: ImportFlags,
-): string {
-  if (json) return JSON.stringify({ dryRun, created, changed, deleted, unchanged, extra });
+function summarise(result: Omit<ImportPlan, "steps"> & { readonly dryRun: boolean }): string[] {
+  const { dryRun, created, changed, deleted, unchanged, extra } = result;
   const changes = `${created} created, ${changed} changed, ${deleted} deleted`;
   const stay = extra === 0 ? "" : `; ${extra} that the file does not have stay`;
-  return `${dryRun ? "Would import" : "Imported"}: ${changes}, ${unchanged} unchanged${stay}`;
+  return [`${dryRun ? "Would import" : "Imported"}: ${changes}, ${unchanged} unchanged${stay}`];
 }

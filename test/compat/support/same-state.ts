@@ -4,9 +4,9 @@
  * them. The leader puts the digest that it expects into every transaction, and members compare it
  * with their own. A member that counts no mismatch therefore had the leader's digest at every step.
  */
-import { Command } from "commander";
 import { expect } from "vitest";
 import { registerInspect } from "../../../src/cli/index.ts";
+import { linesOf } from "../../cli/support/run-commands.ts";
 import { askFourLetterWord } from "./four-letter-word.ts";
 import type { ServerGroup } from "./server-group.ts";
 
@@ -78,11 +78,7 @@ async function statesOnDisk(group: ServerGroup, ids: readonly number[]): Promise
 
 /** Returns the lines that `ensemble inspect` prints. @throws InspectError for damaged files. */
 export async function inspect(...words: string[]): Promise<string[]> {
-  const lines: string[] = [];
-  const program = new Command();
-  registerInspect(program, { print: (line) => lines.push(line) });
-  await program.parseAsync(["inspect", ...words], { from: "user" });
-  return lines;
+  return linesOf([registerInspect], ["inspect", ...words]);
 }
 
 function ask(group: ServerGroup, id: number, word: string): Promise<string> {

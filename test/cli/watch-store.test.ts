@@ -1,7 +1,9 @@
 /** Progress of commands that take long, as a terminal, a program and a plain log see it. */
+import { Writable } from "node:stream";
 import { expect, test } from "vitest";
 import { drill } from "../../src/backup/drill.ts";
-import { withProgress } from "../../src/cli/backup/with-progress.ts";
+import { watchStore } from "../../src/cli/backup/watch-store.ts";
+import { Output } from "../../src/cli/output/output.ts";
 import { ArchivedHistory, START_MS } from "../backup/support/archived-history.ts";
 
 /** Runs a drill with a clock that moves on by a second at each look. */
@@ -14,23 +16,33 @@ async function drillOn(isTTY: boolean, json: boolean): Promise<{ err: string; ou
   let nowMs = 0;
   let err = "";
   const out: string[] = [];
+  const streamInto = (take: (text: string) => void): Writable =>
+    new Writable({
+      write: (chunk: Buffer, _, done) => {
+        take(chunk.toString());
+        done();
+      },
+    });
   const deps = {
     clock: { monotonicMs: () => (nowMs += 1000), wallMs: () => START_MS },
-    print: (line: string) => out.push(line),
-    stderr: { isTTY, write: (text: string) => (err += text) },
+    env: {},
+    stdout: streamInto((text) => out.push(text)),
+    stderr: Object.assign(
+      streamInto((text) => (err += text)),
+      { isTTY },
+    ),
   };
-  await withProgress(history.store, { json }, deps, async (store, print) => {
-    await drill(store, "demo", START_MS);
-    print("done");
-  });
+  await watchStore(history.store, new Output({ json }, deps), (store) =>
+    drill(store, "demo", START_MS),
+  );
   return { err, out };
 }
 
 test("a terminal has a line that updates itself and is gone at the end", async () => {
   const { err, out } = await drillOn(true, false);
-  expect(err).toMatch(/\r\u001b\[K\d+ objects read, 0\.0 MB; 0\.0 MB written\r/u);
+  expect(err).toMatch(/\r\u001b\[K\d+ objects read, [\d.]+ k?B; [\d.]+ k?B written\r/u);
   expect(err.endsWith("\r\u001b[K")).toBe(true);
-  expect(out).toEqual(["done"]);
+  expect(out).toEqual([]);
 });
 
 test("--json has lines whose figures only grow", async () => {
@@ -39,9 +51,9 @@ test("--json has lines whose figures only grow", async () => {
   const read = lines.map((line) => (JSON.parse(line) as { bytesRead: number }).bytesRead);
   expect(read.length).toBeGreaterThan(2);
   expect(read).toEqual(read.toSorted((left, right) => left - right));
-  expect(out).toEqual(["done"]);
+  expect(out).toEqual([]);
 });
 
 test("a log has no progress", async () => {
-  expect(await drillOn(false, false)).toEqual({ err: "", out: ["done"] });
+  expect(await drillOn(false, false)).toEqual({ err: "", out: [] });
 });

@@ -1,6 +1,8 @@
 /** Formats transactions: for people as one line each, for programs as one JSON object each. */
 import { OpCode, formatHex } from "../../wire/index.ts";
-import type { Acl, DecodedTxn, Txn } from "../../wire/index.ts";
+import type { Acl, Txn } from "../../wire/index.ts";
+import { formatJsonLine } from "../output/json-line.ts";
+import type { FilteredTxn } from "./filter-txn.ts";
 
 const typeNames = new Map<number, string>(
   Object.entries(OpCode).map(([name, type]) => [type, name]),
@@ -8,7 +10,7 @@ const typeNames = new Map<number, string>(
 
 /** Converts a transaction to a plain object: ids in hexadecimal, `data` in base64 if wanted. */
 export function describeTxn(
-  { header, txn, digest }: DecodedTxn,
+  { header, txn, digest, omitted = 0 }: FilteredTxn,
   withData: boolean,
 ): Record<string, unknown> {
   return {
@@ -17,13 +19,14 @@ export function describeTxn(
     session: formatHex(header.clientId),
     cxid: header.cxid,
     ...describe(txn, withData),
+    ...(omitted === 0 ? {} : { omitted }),
     ...(digest === null ? {} : { digest: formatHex(digest.treeDigest) }),
   };
 }
 
-/** Formats a transaction as a line of text. */
-export function formatTxn(decoded: DecodedTxn, withData: boolean): string {
-  return Object.entries(describeTxn(decoded, withData))
+/** Formats the result of `describeTxn` as a line of text. */
+export function formatFields(fields: Record<string, unknown>): string {
+  return Object.entries(fields)
     .map(([key, value]) => `${key}=${textOf(value)}`)
     .join(" ");
 }
@@ -54,6 +57,5 @@ function formatAcl(acl: readonly Acl[] | null): string[] | null {
 }
 
 function textOf(value: unknown): string {
-  if (typeof value === "string") return /[\s"=]/u.test(value) ? JSON.stringify(value) : value;
-  return JSON.stringify(value);
+  return typeof value === "string" && !/[\s"=\p{Cc}]/u.test(value) ? value : formatJsonLine(value);
 }

@@ -1,0 +1,57 @@
+/** The options that several commands on archives share. */
+import type { Command } from "commander";
+
+export const ARCHIVE = "folder or s3://bucket/prefix";
+
+export const ENSEMBLE_OPTION = [
+  "--ensemble <name>",
+  "which ensemble, if the archive has several",
+] as const;
+
+/** Adds the options that choose an archived moment. */
+export function addMomentOptions(command: Command): Command {
+  return withIdentity(command)
+    .option(...ENSEMBLE_OPTION)
+    .optionsGroup("Moment:")
+    .option("--time <time>", "the last moment up to this time, such as 2026-12-18T14:00Z")
+    .option("--zxid <zxid>", "the moment after this transaction")
+    .option("--before <zxid>", "the moment before this transaction")
+    .optionsGroup("");
+}
+
+/** Adds the options that say what stays in the archive. */
+export function addRetentionOptions(command: Command): Command {
+  return command
+    .optionsGroup("Retention:")
+    .option("--keep <duration>", "keep every moment of this last time, such as 7d")
+    .option("--keep-daily <count>", "keep one base a day, for so many days")
+    .option("--keep-weekly <count>", "keep one base a week, for so many weeks")
+    .option("--keep-monthly <count>", "keep one base a month, for so many months")
+    .optionsGroup("");
+}
+
+/** Adds the options of a command that takes the `dataDir` of a server in place of an archive. */
+export function addServerFileOptions(
+  command: Command,
+  keys = "the keys of a server's encrypted files",
+): Command {
+  return command
+    .option("--data-log-dir <folder>", "dataLogDir of the server whose files are the source")
+    .option("--key-file <file>", keys);
+}
+
+/** Adds `--identity`, for commands that read the data. */
+export function withIdentity(command: Command): Command {
+  const description = "file with a private key, for an encrypted archive; repeatable";
+  return command.option("--identity <file>", description, collect);
+}
+
+/** Adds `--recipient`, for commands that write data. */
+export function withRecipient(command: Command): Command {
+  const description = "encrypt for this public key, or for those in this file; repeatable";
+  return command.option("--recipient <key>", description, collect);
+}
+
+function collect(value: string, earlier: readonly string[] = []): readonly string[] {
+  return [...earlier, value];
+}

@@ -1,0 +1,18 @@
+/** A moment of a history, as results contain and print it. */
+import type { Moment } from "../../backup/index.ts";
+import { formatHex } from "../../wire/index.ts";
+import { timeText } from "../history/format-txn.ts";
+
+export interface ShownMoment {
+  readonly zxid: bigint;
+  /** In ISO 8601. */
+  readonly time: string;
+}
+
+export function momentOf({ zxid, timeMs }: Moment): ShownMoment {
+  return { zxid, time: timeText(timeMs) };
+}
+
+export function describeMoment({ zxid, time }: ShownMoment): string {
+  return `${time} (${formatHex(zxid)})`;
+}

@@ -1,0 +1,33 @@
+/** Reads the options that choose a moment of a history. */
+import type { Target } from "../../backup/index.ts";
+import { parseZonedTime } from "../history/filter-options.ts";
+import type { HistoryFlags } from "../history/open-history.ts";
+import { wrongValue } from "../option-values.ts";
+import { CommandError } from "../output/command-error.ts";
+import type { OutputFlags } from "../output/output.ts";
+
+export interface MomentFlags extends HistoryFlags, OutputFlags {
+  readonly time?: string;
+  readonly zxid?: string;
+  readonly before?: string;
+}
+
+/** @throws CommandError `usage` */
+export function readTarget({ time, zxid, before }: MomentFlags): Target {
+  const given = [time, zxid, before].filter((text) => text !== undefined);
+  if (given.length > 1) {
+    throw new CommandError("usage", "Expected only one of --time, --zxid and --before");
+  }
+  if (zxid !== undefined) return { kind: "zxid", zxid: readZxid("--zxid", zxid) };
+  if (before !== undefined) return { kind: "before", zxid: readZxid("--before", before) };
+  if (time === undefined) return { kind: "latest" };
+  const timeMs = parseZonedTime(time);
+  if (timeMs !== undefined) return { kind: "time", timeMs };
+  throw wrongValue("--time", time, "a time with its zone, such as 2026-12-18T14:00Z");
+}
+
+/** @throws CommandError `usage` */
+export function readZxid(option: string, text: string): bigint {
+  if (/^0x[0-9a-f]{1,16}$/iu.test(text)) return BigInt(text);
+  throw wrongValue(option, text, "a zxid such as 0x100000001");
+}

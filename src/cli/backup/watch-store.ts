@@ -1,0 +1,28 @@
+/** Shows how far a command has come with an archive. */
+import { ObservedStore } from "../../backup/index.ts";
+import type { ArchiveStore, StoreTraffic } from "../../backup/index.ts";
+import type { Output } from "../output/output.ts";
+import { formatBytes, formatCount } from "../output/units.ts";
+
+/** Runs `work` with a store that reports its traffic as progress. */
+export async function watchStore<Result>(
+  store: ArchiveStore,
+  output: Output,
+  work: (store: ArchiveStore) => Promise<Result>,
+): Promise<Result> {
+  const { progress, isJson } = output;
+  const observed = new ObservedStore(store, (traffic) => {
+    if (isJson) progress.report(traffic);
+    else progress.show(() => describe(traffic));
+  });
+  try {
+    return await work(observed);
+  } finally {
+    progress.end();
+  }
+}
+
+function describe({ objectsRead, bytesRead, bytesWritten }: StoreTraffic): string {
+  const read = `${formatCount(objectsRead)} objects read, ${formatBytes(bytesRead)}`;
+  return bytesWritten === 0 ? read : `${read}; ${formatBytes(bytesWritten)} written`;
+}
