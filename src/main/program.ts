@@ -8,6 +8,7 @@ import {
   addExamples,
   layOutHelp,
   registerBackup,
+  registerBlame,
   registerDecrypt,
   registerDoctor,
   registerInspect,
@@ -98,6 +99,7 @@ function registerDataCommands(program: Command, deps: ProgramDeps): void {
   registerMirror(program, deps);
   registerDoctor(program, deps);
   registerInspect(program, deps);
+  registerBlame(program, deps);
   registerDecrypt(program, deps);
 }
 

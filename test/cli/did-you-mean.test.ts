@@ -6,9 +6,10 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { findDataFolders, loadMeantConfig } from "../../src/cli/did-you-mean.ts";
-import { verify } from "../../src/cli/inspect/verify.ts";
+import { registerBlame, registerInspect } from "../../src/cli/index.ts";
 import { loadServerConfig } from "../../src/config/index.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
+import { runCommands } from "./support/run-commands.ts";
 
 function layFolder(): string {
   const folder = temporaryFolder();
@@ -30,10 +31,13 @@ test("data folders are found from their parent folders and from version-2", asyn
   expect(findDataFolders(join(one, "version-2"))).toEqual([one]);
   expect(findDataFolders(join(folder, "missing"))).toEqual([]);
   const member = join(folder, "member-1");
-  const folders = { dataDir: member, dataLogDir: member, trustEmpty: false };
-  await expect(verify(folders, () => undefined)).rejects.toThrow(
-    `No server's data in '${member}': no folder version-2; did you mean '${one}'?`,
-  );
+  const failureOf = async (...words: string[]): Promise<string> =>
+    String((await runCommands([registerInspect, registerBlame], words)).error);
+  const hint = `did you mean '${one}'?`;
+  const noData = `No server's data in '${member}': no folder version-2; ${hint}`;
+  expect(await failureOf("inspect", "verify", member)).toContain(noData);
+  expect(await failureOf("blame", member, "/")).toContain(noData);
+  expect(await failureOf("inspect", "log", member)).toContain(hint);
 });
 
 test("loadMeantConfig() suggests the server's zoo.cfg when it gets the member's settings", () => {

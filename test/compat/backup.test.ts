@@ -93,6 +93,9 @@ await describeWithPeers("Backups of Apache ZooKeeper", installers, () => {
     await untilSameDisks(group);
     await group.stop();
     const [first] = group.members;
+    const blame = command("blame", first!.dataFolder, "/app");
+    expect(await blame.exit, blame.output).toBe(0);
+    expect(blame.output).toMatch(/^'\/app\/lock-0+' was deleted because a client closed its/u);
     const restored = `${kind}-files`;
     const zxid = `0x${mzxid.toString(16)}`;
     const restore = command("restore", first!.dataFolder, restored, "--zxid", zxid);

@@ -1,0 +1,134 @@
+/** The result of `ensemble blame`, and its text for people. */
+import { formatHex } from "../../wire/index.ts";
+import { describeMoment } from "../backup/moment-text.ts";
+import type { ShownMoment } from "../backup/moment-text.ts";
+import { formatFields } from "../history/format-txn.ts";
+import type { Paint } from "../output/output.ts";
+import { escapeForTerminal } from "../output/terminal-text.ts";
+import { formatCount, formatDuration } from "../output/units.ts";
+import type { Cause } from "./deletion.ts";
+
+export interface BlameReport {
+  readonly path: string;
+  /** The first and the last transaction that were read; null if there is none. */
+  readonly searched: { readonly from: ShownMoment; readonly to: ShownMoment } | null;
+  /** A sentence for each part of the history that could not be read. */
+  readonly gaps: readonly string[];
+  readonly deletionCount: number;
+  readonly deletions: readonly ShownDeletion[];
+}
+
+export interface ShownNodes {
+  /** The lowest node that is at or above all deleted nodes. */
+  readonly root: string;
+  readonly isRootDeleted: boolean;
+  readonly nodeCount: number;
+  readonly ephemeralCount: number;
+  readonly from: ShownMoment;
+  readonly to: ShownMoment;
+}
+
+export interface ShownDeletion extends ShownNodes {
+  readonly cause: Cause;
+  /** Null if the servers have deleted the nodes by themselves. */
+  readonly session: ShownSession | null;
+  /** The deletion of a node above the path, which this one is a part of. */
+  readonly partOf: ShownNodes | null;
+  /** The last transaction, as `inspect log` prints it. */
+  readonly transaction: Record<string, unknown>;
+  /** The command that brings the nodes back; null if none can. */
+  readonly undo: string | null;
+}
+
+export interface ShownSession {
+  readonly id: bigint;
+  /** The low byte of the id of the server that opened it. */
+  readonly server: number;
+  /** Null if the history does not have it. */
+  readonly began: string | null;
+  readonly ended: string | null;
+  readonly timeoutMs: number | null;
+  readonly ephemerals: readonly string[];
+}
+
+const causes: Readonly<Record<Cause, string>> = {
+  request: "by a client",
+  sessionClosed: "because a client closed its session",
+  sessionExpired: "because a session expired",
+  nodeExpired: "by the servers: an empty container, or the end of a TTL",
+};
+
+export function formatBlame(report: BlameReport, paint: Paint): string[] {
+  const { path, searched, gaps, deletionCount, deletions } = report;
+  const lines = deletions.flatMap((deletion) => [...formatDeletion(deletion, paint), ""]);
+  if (deletions.length === 0) lines.push(`Found no deletion of '${path}' or of a node below it.`);
+  const more = deletionCount - deletions.length;
+  if (more > 0) lines.push(`${formatCount(more)} more, none of them larger: see --limit, --since.`);
+  lines.push(
+    searched === null
+      ? "The history has no transaction."
+      : `Searched from ${describeMoment(searched.from)} to ${describeMoment(searched.to)}.`,
+    ...gaps.map((gap) => `${paint("warning", "Warning:")} ${gap}.`),
+  );
+  return lines;
+}
+
+function formatDeletion(deletion: ShownDeletion, paint: Paint): string[] {
+  const { cause, session, partOf, transaction, nodeCount } = deletion;
+  const verb = nodeCount === 1 ? "was" : "were";
+  const rows = [
+    ["When", ...describeSpan(deletion)],
+    ["Part of", ...(partOf === null ? [] : [describeNodes(partOf), ...describeSpan(partOf)])],
+    ["Session", ...(session === null ? [] : describeSession(session))],
+    ["Who", ...(session === null ? [] : describeWho(session))],
+    ["Logged", formatFields(transaction)],
+    ["Undo", ...describeUndo(deletion)],
+  ];
+  return [
+    paint("strong", escape(`${describeNodes(deletion)} ${verb} deleted ${causes[cause]}`)),
+    ...rows.flatMap(([label = "", ...texts]) =>
+      texts.map((text, index) => `  ${(index === 0 ? label : "").padEnd(9)}${escape(text)}`),
+    ),
+  ];
+}
+
+function describeNodes({ root, isRootDeleted, nodeCount }: ShownNodes): string {
+  const below = isRootDeleted ? nodeCount - 1 : nodeCount;
+  const nodes = `${formatCount(below)} ${below === 1 ? "node" : "nodes"} below`;
+  if (!isRootDeleted) return `${nodes} '${root}'`;
+  return below === 0 ? `'${root}'` : `'${root}' and ${nodes} it`;
+}
+
+function describeSpan({ from, to }: ShownNodes): string[] {
+  if (from.zxid === to.zxid) return [describeMoment(from)];
+  return [`${describeMoment(from)} to ${describeMoment(to)}`];
+}
+
+function describeSession({ id, server, began, ended, timeoutMs }: ShownSession): string[] {
+  const timeout = timeoutMs === null ? "" : `, with a timeout of ${formatDuration(timeoutMs)}`;
+  const end = ended === null ? "still open at the end of this history" : `ended ${ended}`;
+  return [
+    `${formatHex(id)}, opened on server ${server}${timeout}`,
+    `began ${began ?? "before this history"}, ${end}`,
+  ];
+}
+
+function describeWho({ id, server, ephemerals }: ShownSession): string[] {
+  const owned = ephemerals.map((path) => `'${path}'`).join(", ");
+  return [
+    ...(ephemerals.length === 0 ? [] : [`The session owned ${owned}.`]),
+    `Transactions have no user and no address. With audit.enable=true, server ${server} has both:`,
+    `grep session=${formatHex(id)} zookeeper_audit.log*`,
+  ];
+}
+
+function describeUndo({ undo, partOf, ...own }: ShownDeletion): string[] {
+  const { nodeCount, ephemeralCount } = partOf ?? own;
+  if (undo !== null) return [undo, "Add -s with your servers, and --dry-run to look first."];
+  if (ephemeralCount === nodeCount) return ["Only a client can create ephemeral nodes again."];
+  return ["This history has no copy of the data from before the deletion."];
+}
+
+function escape(text: string): string {
+  return escapeForTerminal(Buffer.from(text));
+}

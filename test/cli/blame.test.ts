@@ -1,0 +1,126 @@
+/** How `blame` joins transactions to deletions, in histories that the tests make up. */
+import { execFileSync } from "node:child_process";
+import { expect, test } from "vitest";
+import { DeletionFinder } from "../../src/cli/blame/deletion-finder.ts";
+import type { Tally } from "../../src/cli/blame/deletion.ts";
+import { undoCommand } from "../../src/cli/blame/undo-command.ts";
+import type { TxnFilter } from "../../src/cli/history/filter-options.ts";
+import { OpCode, openAcl } from "../../src/wire/index.ts";
+import type { SingleTxn, Txn } from "../../src/wire/index.ts";
+
+/** A transaction of a session, at a time in seconds. Its zxid is its number, from 1. */
+type Step = readonly [session: number, second: number, txn: Txn, cxid?: number];
+
+const remove = (path: string): SingleTxn => ({ type: OpCode.delete, path });
+const multi = (...txns: SingleTxn[]): Txn => ({ type: OpCode.multi, txns });
+const close = (paths: string[] | null): Txn => ({ type: OpCode.closeSession, paths });
+const create = (path: string, ephemeral = false): SingleTxn => {
+  return { type: OpCode.create, path, data: null, acl: openAcl, ephemeral, parentCVersion: 1 };
+};
+
+function find(path: string, steps: readonly Step[], filter: TxnFilter = {}) {
+  const finder = new DeletionFinder(path, filter, 3);
+  steps.forEach(([session, second, txn, cxid = 1], index) => {
+    const place = { zxid: BigInt(index + 1), timeMs: second * 1000 };
+    const header = { clientId: BigInt(session), cxid, type: txn.type, ...place };
+    finder.add({ header, txn, digest: null });
+  });
+  return finder.end();
+}
+
+function inShort({ root, isRootDeleted, count, first, last }: Tally): string {
+  return `${count} ${isRootDeleted ? "with" : "below"} ${root} in ${first.zxid}-${last.zxid}`;
+}
+
+const tallies = (path: string, steps: readonly Step[], filter?: TxnFilter): string[] =>
+  find(path, steps, filter).deletions.map(({ tally }) => inShort(tally));
+
+const deleteAll: readonly Step[] = [
+  [1, 0, remove("/other")],
+  [1, 1, multi(remove("/app/b/1"), remove("/app/a/2"))],
+  [2, 1, create("/elsewhere")],
+  [1, 2, multi(remove("/app/a/1"), remove("/app/b"))],
+  [1, 3, multi(remove("/app/a"), remove("/app"))],
+];
+
+test("a recursive deletion is one deletion", () => {
+  expect(tallies("/app", deleteAll)).toEqual(["6 with /app in 2-5"]);
+  expect(tallies("/app", deleteAll.slice(0, -1))).toEqual(["4 below /app in 2-4"]);
+  expect(tallies("/ap", deleteAll)).toEqual([]);
+});
+
+test("a node that went with its ancestor leads to the whole deletion", () => {
+  const [deletion] = find("/app/a/1", deleteAll).deletions;
+  expect(inShort(deletion!.tally)).toBe("1 with /app/a/1 in 4-4");
+  expect(inShort(deletion!.whole!)).toBe("6 with /app in 2-5");
+  const later: Step[] = [deleteAll[1]!, [1, 500, multi(remove("/app/a"), remove("/app"))]];
+  expect(find("/app/a/2", later).deletions[0]?.whole).toBeUndefined();
+});
+
+test("a pause, another session, or a creation separates deletions", () => {
+  const steps: Step[] = [
+    [1, 0, remove("/q/1")],
+    [1, 60, remove("/q/2")],
+    [2, 61, remove("/q/3")],
+    [1, 121, remove("/q/4")],
+    [1, 122, create("/q/5")],
+    [1, 123, remove("/q/5")],
+  ];
+  expect(tallies("/q", steps)).toEqual([
+    "2 below /q in 1-2",
+    "1 with /q/5 in 6-6",
+    "1 with /q/4 in 4-4",
+  ]);
+  expect(find("/q", steps).count).toBe(4);
+  expect(tallies("/q", steps, { session: 2n })).toEqual(["1 with /q/3 in 3-3"]);
+  expect(tallies("/q", steps, { since: 122_000 })).toEqual(["1 with /q/5 in 6-6"]);
+});
+
+test("the last deletion of the node itself comes before larger ones", () => {
+  const steps: Step[] = [...deleteAll, [2, 9, create("/app")], [2, 9, remove("/app")]];
+  expect(tallies("/app", steps)).toEqual(["1 with /app in 7-7", "6 with /app in 2-5"]);
+});
+
+test("a failed multi has deleted nothing", () => {
+  const failed = multi(remove("/app"), { type: OpCode.error, err: -101 });
+  expect(find("/app", [[1, 0, failed]])).toEqual({ deletions: [], count: 0 });
+});
+
+test.each([
+  ["sessionClosed", close(["/app/e"]), 7],
+  ["sessionExpired", close(["/app/e"]), 0],
+  // ZooKeeper 3.5 does not log the paths.
+  ["sessionExpired", close(null), 0],
+])("the end of a session has the cause %s", (cause, end, cxid) => {
+  const { deletions } = find("/app/e", [
+    [1, 1, { type: OpCode.createSession, timeoutMs: 4000 }],
+    [1, 2, create("/app/e", true)],
+    [1, 9, end, cxid],
+  ]);
+  const session = { id: 1n, began: { timeMs: 1000, timeoutMs: 4000 }, endedMs: 9000 };
+  expect(deletions).toMatchObject([{ cause, session, tally: { ephemeralCount: 1 } }]);
+});
+
+test("an ephemeral node that another session has deleted does not end with its owner", () => {
+  const { deletions } = find("/e", [
+    [1, 0, create("/e", true)],
+    [2, 1, remove("/e")],
+    [2, 2, create("/e")],
+    [1, 3, close(null)],
+  ]);
+  expect(deletions).toMatchObject([{ cause: "request", session: { id: 2n } }]);
+});
+
+test("a container that the servers remove has its own cause", () => {
+  const { deletions } = find("/", [[0, 0, { type: OpCode.deleteContainer, path: "/box" }]]);
+  expect(deletions).toMatchObject([{ cause: "nodeExpired", tally: { root: "/box" } }]);
+});
+
+test("a shell passes any name of a node in the undo command as it is", () => {
+  const root = `/it's $(echo a) "b" *`;
+  const line = undoCommand({ source: "my backups", root, zxid: 26n }, { identity: ["key"] });
+  const script = `ensemble() { if [ "$1" = export ]; then printf '%s\\n' "$@"; else cat; fi; }`;
+  const words = execFileSync("sh", ["-c", `${script}; ${line}`], { encoding: "utf8" });
+  const options = ["--archive", "my backups", "--identity", "key", "--before", "0x1a"];
+  expect(words.trimEnd().split("\n")).toEqual(["export", root, ...options]);
+});
