@@ -71,10 +71,17 @@ module.exports = {
     {
       name: "through-the-index",
       comment:
-        "Import another folder through its index.ts; pure code takes the table of keys alone",
+        "Import another folder through its index.ts; the table of keys and the stores load alone",
       severity: "error",
       from: { path: "^src/([^/]+)/" },
-      to: { path: "^src/[^/]+/", pathNot: ["^src/$1/", "^src/([^/]+|config/keys)/index[.]ts$"] },
+      to: {
+        path: "^src/[^/]+/",
+        pathNot: [
+          "^src/$1/",
+          "^src/([^/]+|config/keys)/index[.]ts$",
+          "^src/server/tls/store[.]ts$",
+        ],
+      },
     },
     {
       name: "no-cycles",
@@ -106,9 +113,12 @@ module.exports = {
     },
     {
       name: "processes-in-local",
-      comment: "Only operator/local and the watchdog start processes",
+      comment: "Only operator/local, the watchdog and one file of the shell start processes",
       severity: "error",
-      from: { path: "^src/", pathNot: "^src/(operator/local|watchdog)/" },
+      from: {
+        path: "^src/",
+        pathNot: ["^src/(operator/local|watchdog)/", "^src/cli/shell/run-program[.]ts$"],
+      },
       to: { path: "^(node:)?child_process$" },
     },
     {

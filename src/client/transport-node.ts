@@ -8,7 +8,7 @@ import type { LookupAddress, LookupAllOptions, LookupOptions } from "node:dns";
 import { connect, isIP } from "node:net";
 import type { LookupFunction, Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
-import type { SecureContextOptions } from "node:tls";
+import type { ConnectionOptions, SecureContextOptions } from "node:tls";
 import type { ServerAddress } from "./connect-string.ts";
 import type { Transport, TransportConnection, TransportHandlers } from "./transport.ts";
 
@@ -22,6 +22,8 @@ const CLOSE_MS_MAX = 1000;
 export interface TlsOptions extends SecureContextOptions {
   /** The name that the servers' certificates must have. @default the host of each server */
   readonly servername?: string;
+  /** Replaces the check of that name, as in Node. */
+  readonly checkServerIdentity?: ConnectionOptions["checkServerIdentity"];
 }
 
 /** Plain TCP connections. */

@@ -2,6 +2,8 @@
 export { OPERATOR_DIGEST_ALGORITHM } from "./auth-settings.ts";
 export type { AuthSettings } from "./auth-settings.ts";
 export { checkSettings } from "./check-settings.ts";
+export { loadClientConfig } from "./client-config.ts";
+export type { ClientTls } from "./client-config.ts";
 export { ConfigError } from "./config-error.ts";
 export type { ConfigSource } from "./config-source.ts";
 export { decodeProperties } from "./decode-properties.ts";

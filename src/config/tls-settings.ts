@@ -9,6 +9,9 @@ import type { FileSetting, StoreSettings, TlsSettings, TlsVersion } from "./port
 
 type Prefix = "ssl" | "ssl.quorum" | "metricsProvider.ssl";
 
+/** The entries of a server's or of a client's file. */
+type Values = Pick<ConfigValues, "text" | "error" | "place">;
+
 const versions: readonly TlsVersion[] = ["TLSv1.2", "TLSv1.3"];
 
 /**
@@ -78,7 +81,7 @@ export function readCrlFile(
   return location === null ? null : { key, location, ...values.place(key) };
 }
 
-function readStore(values: ConfigValues, key: string): StoreSettings | null {
+export function readStore(values: Values, key: string): StoreSettings | null {
   const location = values.text(`${key}.location`);
   if (location === null) return null;
   checkType(values, `${key}.type`);
@@ -95,7 +98,7 @@ function readStore(values: ConfigValues, key: string): StoreSettings | null {
  * Rejects unknown store types. A valid type is not used, because the store's content shows its
  * type.
  */
-function checkType(values: ConfigValues, key: string): void {
+function checkType(values: Values, key: string): void {
   const type = values.text(key)?.toUpperCase() ?? "PEM";
   if (!["PEM", "JKS", "PKCS12"].includes(type)) throw values.error(key, "PEM, JKS or PKCS12");
 }
@@ -111,7 +114,7 @@ function readClientAuth(values: ConfigValues, prefix: Prefix): TlsSettings["clie
  * on Java 11 and later.
  */
 export function readVersions(
-  values: ConfigValues,
+  values: Values,
   prefix: Prefix,
   protocol: string,
 ): Pick<TlsSettings, "minVersion" | "maxVersion"> {
@@ -128,7 +131,7 @@ export function readVersions(
   return { minVersion: enabled[0] ?? "TLSv1.2", maxVersion: enabled.at(-1) ?? "TLSv1.3" };
 }
 
-export function readCiphers(values: ConfigValues, prefix: Prefix): string | null {
+export function readCiphers(values: Values, prefix: Prefix): string | null {
   const text = values.text(`${prefix}.ciphersuites`);
   if (text === null) return null;
   const known = new Set(getCiphers());

@@ -30,8 +30,13 @@ const OPTIONS = {
   "kerberos-service": ["<name>", "the servers' principal (default: zookeeper/_HOST)"],
   "token-file": ["<file>", "log in with this JSON Web Token, read at each connection"],
   "auth-file": ["<file>", "identities, one per line: scheme:credentials"],
+  "client-configuration": ["<file>", "take TLS and the login from zkCli's properties file"],
 } as const;
 
+/** The key under which the parsed options carry the way to the command's standard error. */
+const WARN_KEY = "warnOfAccess";
+
+type Warn = (line: string) => void;
 type OptionName = keyof typeof OPTIONS;
 type PasswordOption = Extract<OptionName, `${string}-password-file`>;
 
@@ -56,7 +61,18 @@ export function addAccessOptions(command: Command, prefix = ""): Command {
     const option = new Option(`${flag} ${value}`.trim(), description + fallback);
     command.addOption(option.helpGroup(heading));
   }
-  return command;
+  return command.on(`option:${flagOf(prefix, "client-configuration").slice("--".length)}`, () => {
+    command.setOptionValue(WARN_KEY, warnOnce(command));
+  });
+}
+
+/** Commands may read their files at each connection, but each warning appears only once. */
+function warnOnce(command: Command): Warn {
+  const printed = new Set<string>();
+  return (line) => {
+    if (!printed.has(line)) command.configureOutput().writeErr?.(`${line}\n`);
+    printed.add(line);
+  };
 }
 
 /** The values that the user has given to the options with one prefix. */
@@ -86,6 +102,11 @@ export class AccessValues {
     const value = this.#valueOf(name);
     if (value === "") throw new AccessError(`${this.flag(name)} is empty: expected a value`);
     return typeof value === "string" ? value : undefined;
+  }
+
+  /** Prints a warning about the client configuration. */
+  warn(line: string): void {
+    (this.#flags.get(WARN_KEY) as Warn | undefined)?.(line);
   }
 
   /** Returns a variable of the environment. An empty one counts as absent. */

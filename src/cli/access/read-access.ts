@@ -4,6 +4,7 @@ import { createSecureContext } from "node:tls";
 import type { Credentials, SaslOptions, TlsOptions } from "../../client/index.ts";
 import { AccessError, AccessValues } from "./access-options.ts";
 import type { Environment } from "./access-options.ts";
+import { readClientConfiguration } from "./client-configuration.ts";
 
 /** The part of a client's options that gives it access. */
 export interface Access {
@@ -26,10 +27,12 @@ export function readAccess(flags: object, env: Environment, prefix = ""): Access
   const lines = values.file("auth-file")?.toString("utf8").split(/\r?\n/u) ?? [];
   const place = `A line of '${values.text("auth-file") ?? ""}'`;
   const tokenFile = values.text("token-file");
+  const configured = readClientConfiguration(values);
   return {
+    ...configured,
     auth: lines.filter((line) => line !== "").map((line) => readIdentity(place, line)),
     ...(tokenFile !== undefined && { tokenFile }),
-    ...(values.wants("tls") && { tls: readTls(values) }),
+    ...(values.wants("tls") && { tls: { ...configured.tls, ...readTls(values) } }),
     ...(values.wants("sasl") && { sasl: readDigest(values) }),
     ...(values.wants("kerberos") && { sasl: readKerberos(values) }),
   };

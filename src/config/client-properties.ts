@@ -1,0 +1,90 @@
+/**
+ * The entries of a Java client's properties file. It records which entries were read, so that all
+ * others can be reported as having no effect.
+ */
+import { nearestName } from "../base/index.ts";
+import { ConfigError } from "./config-error.ts";
+import type { Property } from "./properties.ts";
+
+/** Keys are named without this prefix, except for Java's own. */
+const PREFIX = "zookeeper.";
+
+/** Anything else may be a piece of a password, so messages leave it out. */
+const usualKey = /^(?:zookeeper|java|jute|ssl|sasl|client)\.[\w.]+$/iu;
+
+export class ClientProperties {
+  readonly #file: string;
+  readonly #entries: readonly Property[];
+  readonly #used = new Set<Property>();
+  /** The keys that were asked for, each with the reason why it has no effect, if there is one. */
+  readonly #known = new Map<string, string | null>();
+  #reason: string | null = null;
+
+  /** @param entries - of two entries with the same key, the later one counts. */
+  constructor(file: string, entries: readonly Property[]) {
+    this.#file = file;
+    this.#entries = entries;
+  }
+
+  /** Returns a value; null when it is missing or empty. */
+  text(name: string): string | null {
+    const entry = this.#entry(name);
+    this.#known.set(keyOf(name), this.#reason);
+    if (this.#reason !== null || entry === undefined) return null;
+    this.#used.add(entry);
+    return entry.value === "" ? null : entry.value;
+  }
+
+  /** Java takes a misspelt value for false, which would turn TLS off. @throws ConfigError */
+  boolean(name: string, fallback: boolean): boolean {
+    const text = this.text(name)?.toLowerCase() ?? String(fallback);
+    if (text !== "true" && text !== "false") throw this.error(name, "true or false");
+    return text === "true";
+  }
+
+  /** Marks the keys that `read` asks for as having no effect, for a reason. */
+  skip(reason: string, read: () => unknown): null {
+    const outer = this.#reason;
+    this.#reason ??= reason;
+    read();
+    this.#reason = outer;
+    return null;
+  }
+
+  place(name: string): { readonly file: string; readonly line: number } {
+    const entry = this.#entry(name);
+    return { file: entry?.origin ?? this.#file, line: entry?.line ?? 0 };
+  }
+
+  /** Returns the error for a wrong value, which must not be a password. */
+  error(name: string, expected: string): ConfigError {
+    const { file, line } = this.place(name);
+    const found = this.#entry(name)?.value ?? "";
+    return new ConfigError({ file, key: keyOf(name), expected, found, ...(line > 0 && { line }) });
+  }
+
+  /** Returns a warning for each entry of the file that nobody has read. */
+  unused(): string[] {
+    const unused = this.#entries.filter((entry) => entry.line > 0 && !this.#used.has(entry));
+    return unused.map(({ key, line }) => {
+      const subject = usualKey.test(key) ? key : "this line";
+      return `${this.#file}:${line}: ${subject} has no effect${this.#explain(key)}`;
+    });
+  }
+
+  #explain(key: string): string {
+    if (this.#known.has(key)) return `: ${this.#known.get(key) ?? "a later entry replaces it"}`;
+    const keys = [...this.#known.keys()];
+    const names = keys.map((known) => known.replace(PREFIX, ""));
+    const nearest = nearestName(key.replace(PREFIX, ""), names);
+    return nearest === null ? "" : `; did you mean ${keyOf(nearest)}?`;
+  }
+
+  #entry(name: string): Property | undefined {
+    return this.#entries.findLast(({ key }) => key === keyOf(name));
+  }
+}
+
+function keyOf(name: string): string {
+  return name.startsWith("java.") ? name : PREFIX + name;
+}
