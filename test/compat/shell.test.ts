@@ -1,9 +1,11 @@
 /**
  * Runs one script in ZooKeeper's command line client and in Ensemble's shell, each on a new server.
- * The resulting trees must be the same, and so must the output that other programs read.
+ * The resulting trees must be the same, and so must the output that other programs read. The
+ * shell's own commands run on a ZooKeeper server.
  */
 import { fileURLToPath } from "node:url";
 import { beforeAll, expect, test } from "vitest";
+import { testShellOn } from "../cli/shell/support/shell-stories.ts";
 import { installApacheZooKeeper, runZkCliScript } from "./support/apache-zookeeper.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
 import { runCommand } from "./support/run-command.ts";
@@ -143,7 +145,7 @@ await describeWithPeers("ensemble shell beside zkCli", [installApacheZooKeeper],
   beforeAll(async () => {
     [ours, apache] = await Promise.all([
       runOnNewServer(async (address) => {
-        const args = [entryPoint, "shell", "--server", address];
+        const args = [entryPoint, "shell", "-server", address];
         return runCommand(process.execPath, args, { input: script, allowFailure: true });
       }),
       runOnNewServer(async (address) => runZkCliScript(address, script)),
@@ -162,6 +164,18 @@ await describeWithPeers("ensemble shell beside zkCli", [installApacheZooKeeper],
     expect(ours.lines).toEqual(apache.lines);
     expect([ours.exitCode, apache.exitCode]).toEqual([1, 1]);
   });
+});
+
+await describeWithPeers("ensemble shell on ZooKeeper", [installApacheZooKeeper], () => {
+  let server: ServerGroup;
+
+  beforeAll(async () => {
+    server = await ServerGroup.layOut(1);
+    await server.start("apache");
+    return () => server.remove();
+  });
+
+  testShellOn(() => server.connectString);
 });
 
 async function runOnNewServer(run: (address: string) => Promise<CommandResult>): Promise<Outcome> {

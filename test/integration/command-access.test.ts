@@ -3,6 +3,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { registerMirror, registerShell, registerSubtree } from "../../src/cli/index.ts";
+import { ShellRun } from "../cli/shell/support/run-shell.ts";
 import { linesOf } from "../cli/support/run-commands.ts";
 import { TestAuthority, pkcs12Of } from "../support/certificates.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
@@ -53,6 +54,31 @@ test("shell, export and import use a certificate in each form, and a password", 
   await run("export", "--tls-cert @cert --tls-key @key /a -o @export");
   await run("import", "--tls-cert @p12 @export --to /b");
   expect(await run("shell", "--tls-cert @both --tls-server-name server get /b")).toBe("hello\n");
+});
+
+test("zkCli's properties file gives the stores, and JVMFLAGS the login", async () => {
+  const { address, folder } = await start();
+  const module = "org.apache.zookeeper.server.auth.DigestLoginModule";
+  const jaas = `Client { ${module} required username="bob" password="green"; };`;
+  writeFileSync(join(folder, "client.jaas"), jaas);
+  const file = join(folder, "client.properties");
+  writeFileSync(
+    file,
+    `zookeeper.client.secure=true
+zookeeper.clientCnxnSocket=org.apache.zookeeper.ClientCnxnSocketNetty
+zookeeper.ssl.keyStore.location=${folder}/p12
+zookeeper.ssl.keyStore.password=blue
+zookeeper.ssl.trustStore.location=${folder}/ca
+zookeeper.ssl.hostnameVerification=false
+zookeeper.request.timeout=5000`,
+  );
+  // The server's certificate does not have this name.
+  const server = address.replace("127.0.0.1", "localhost");
+  const words = ["-server", server, "-timeout", "40000", "-client-configuration", file, "whoami"];
+  const JVMFLAGS = `-Xmx1g -Djava.security.auth.login.config=${folder}/client.jaas`;
+  const { lines, told } = await new ShellRun(["shell", ...words], { env: { JVMFLAGS } }).done;
+  expect(lines).toEqual(expect.arrayContaining(["sasl: bob", "x509: CN=client"]));
+  expect(told).toContain(`${file}:7: zookeeper.request.timeout has no effect\n`);
 });
 
 test("a wrong password is reported", async () => {

@@ -8,6 +8,7 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { registerShell } from "../../src/cli/index.ts";
 import type { ClientOptions, EnsembleClient } from "../../src/client/index.ts";
 import { nullLogger } from "../../src/observe/index.ts";
+import { commandDeps } from "../cli/shell/support/command-deps.ts";
 import { findFreePorts } from "../compat/support/ports.ts";
 import { TestAuthority } from "../support/certificates.ts";
 import { MountedSecret } from "../support/mounted-secret.ts";
@@ -112,7 +113,7 @@ test("the shell takes --token-file, and explains a file that is of no use", asyn
   const whoami = async () => {
     const [stdin, stdout] = [new PassThrough(), new PassThrough()];
     const program = new Command().exitOverride();
-    registerShell(program, { stdin, stdout, stderr: stdout, env: {} });
+    registerShell(program, commandDeps({ stdin, stdout, stderr: stdout }));
     const flags = ["--token-file", tokenFile, "-s", `127.0.0.1:${port}`, "-t", "40000"];
     await program.parseAsync(["shell", ...flags, "whoami"], { from: "user" });
     return text(stdout.end());

@@ -5,16 +5,16 @@
  */
 import type { Acl } from "../../client/index.ts";
 import { permLetters } from "../../wire/index.ts";
-import { ShellError } from "./shell-error.ts";
+import { CommandError } from "../output/command-error.ts";
 
 /**
  * Parses an access control list. Passes each wrong entry or letter to `tolerate`, and leaves it out
  * if `tolerate` returns: the list then grants less than was written, never more.
  */
-export function parseAcl(text: string, tolerate: (mistake: ShellError) => void): Acl[] {
+export function parseAcl(text: string, tolerate: (mistake: CommandError) => void): Acl[] {
   const complain = (problem: string): void => {
     const message = `Cannot read access control list: ${problem}`;
-    tolerate(new ShellError("usage", message));
+    tolerate(new CommandError("usage", message));
   };
   const acl: Acl[] = [];
   for (const entry of text.replace(/,+$/u, "").split(",")) {
@@ -36,10 +36,21 @@ export function parseAcl(text: string, tolerate: (mistake: ShellError) => void):
   return acl;
 }
 
-/** Returns the lines of an access control list. */
-export function formatAcl(acl: readonly Acl[]): string[] {
-  return acl.flatMap(({ perms, id }) => {
-    const text = permLetters.map(([letter, bit]) => ((perms & bit) === 0 ? "" : letter)).join("");
-    return [`'${id.scheme},'${id.id}`, `: ${text}`];
+/** An entry of an access control list, with its permissions as letters. */
+export interface AclEntry {
+  readonly scheme: string;
+  readonly id: string;
+  readonly perms: string;
+}
+
+export function describeAcl(acl: readonly Acl[]): AclEntry[] {
+  return acl.map(({ perms, id: { scheme, id } }) => {
+    const letters = permLetters.map(([letter, bit]) => ((perms & bit) === 0 ? "" : letter));
+    return { scheme, id, perms: letters.join("") };
   });
+}
+
+/** Returns the lines of an access control list. */
+export function formatAcl(acl: readonly AclEntry[]): string[] {
+  return acl.flatMap(({ scheme, id, perms }) => [`'${scheme},'${id}`, `: ${perms}`]);
 }

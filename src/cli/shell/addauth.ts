@@ -4,9 +4,10 @@ import type { ShellCommand } from "./shell-command.ts";
 
 export const addauth: ShellCommand = {
   name: "addauth",
-  summary: "present credentials (for example digest user:password)",
   words: ["scheme", "[auth]"],
-  run: async ({ client }, args) => {
-    await client.addAuth(wordAt(args, 0), args.words[1] ?? "");
+  run: async ({ client, show }, args) => {
+    const scheme = wordAt(args, 0);
+    await client.addAuth(scheme, args.words[1] ?? "");
+    show({ scheme });
   },
 };

@@ -2,38 +2,46 @@
  * Completes a partly typed line: command names, flags and paths. The ensemble has a short time to
  * list the paths, because pressing a key must not block the shell.
  */
-import type { EnsembleClient } from "../../client/index.ts";
-import { commands } from "./commands.ts";
+import { describeCommands } from "./commands.ts";
+import { jsonFlag } from "./shell-command.ts";
+import type { ShellSession } from "./shell-session.ts";
 
 const ANSWER_MS_MAX = 300;
 
 /** Returns the completions that fit, and the part of the line that they replace. */
 export async function completeLine(
-  client: EnsembleClient | null,
+  session: ShellSession,
   line: string,
 ): Promise<[candidates: string[], part: string]> {
   const words = line.trimStart().split(/\s+/u);
   const part = words.at(-1) ?? "";
-  const name = words[0] ?? "";
   const fits = (candidate: string): boolean => candidate.startsWith(part);
-  if (words.length === 1 || name === "help") {
-    return [commands.map((command) => `${command.name} `).filter(fits), part];
+  const commands = describeCommands();
+  if (words.length === 1 || words[0] === "help") {
+    return [commands.map(({ name }) => `${name} `).filter(fits), part];
   }
+  const { flags = [], usage = "" } = commands.find(({ name }) => name === words[0]) ?? {};
   if (part.startsWith("-")) {
-    const flags = commands.find((command) => command.name === name)?.flags ?? [];
-    return [flags.map((flag) => `${flag.name} `).filter(fits), part];
+    return [[...flags, jsonFlag].map(({ name }) => `${name} `).filter(fits), part];
   }
-  if (!part.startsWith("/") || client === null) return [[], part];
-  return [(await pathsBeside(client, part)).filter(fits), part];
+  const valueName = flags.find(({ name }) => name === words.at(-2))?.value;
+  if (valueName !== undefined) {
+    const choices = valueName.includes("|") ? valueName.split("|") : [];
+    return [choices.map((choice) => `${choice} `).filter(fits), part];
+  }
+  const isPath = part.startsWith("/") || /\b(?:path|source)\b/u.test(usage);
+  if (!isPath || session.state !== "connected") return [[], part];
+  return [(await pathsBeside(session, part)).filter(fits), part];
 }
 
 /** Returns the children of the node that a partly typed path is in; none when it cannot be read. */
-async function pathsBeside(client: EnsembleClient, part: string): Promise<string[]> {
-  const parent = part.slice(0, part.lastIndexOf("/"));
+async function pathsBeside(session: ShellSession, part: string): Promise<string[]> {
+  const start = part.slice(0, part.lastIndexOf("/") + 1);
   try {
     const signal = AbortSignal.timeout(ANSWER_MS_MAX);
-    const { children } = await client.getChildren(parent || "/", { signal });
-    return children.sort().map((name) => `${parent}/${name}`);
+    const parent = session.resolve(start || ".", "/");
+    const { children } = await session.client.getChildren(parent, { signal });
+    return children.sort().map((name) => start + name);
   } catch {
     return [];
   }

@@ -7,19 +7,19 @@ import type { ShellCommand } from "./shell-command.ts";
 
 export const getEphemerals: ShellCommand = {
   name: "getEphemerals",
-  summary: "list this session's ephemeral nodes whose paths start with PREFIX",
-  words: ["[path]"],
-  run: async ({ client, print }, { words: [prefix] }) => {
-    const paths = await client.getEphemerals(prefix);
-    print(`[${paths.sort().join(", ")}]`);
+  words: ["[prefix]"],
+  run: async ({ client, show }, { words: [prefix] }) => {
+    const paths = (await client.getEphemerals(prefix)).sort();
+    show({ paths }, () => [`[${paths.join(", ")}]`]);
   },
 };
 
 export const getAllChildrenNumber: ShellCommand = {
   name: "getAllChildrenNumber",
-  summary: "count the nodes below a node, at any depth",
   words: ["path"],
-  run: async ({ client, print }, args) => {
-    print(String(await client.countDescendants(wordAt(args, 0))));
+  run: async ({ client, session, show }, args) => {
+    const path = session.resolve(wordAt(args, 0));
+    const count = await client.countDescendants(path);
+    show({ path, count }, () => [String(count)]);
   },
 };

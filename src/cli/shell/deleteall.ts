@@ -1,15 +1,19 @@
 /**
  * `deleteall`: deletes a node and everything below it, deepest nodes first. It works in batches,
- * each of which is deleted completely or not at all. It asks a user at the terminal before it
- * deletes the root. Without a user, it refuses to delete the root of the whole ensemble. It always
- * refuses to delete the servers' own nodes.
+ * each of which is deleted completely or not at all. It shows a user at the terminal the number of
+ * nodes, and asks. Only such a user can delete the root of the whole ensemble. Nobody can delete
+ * the servers' own nodes.
  */
 import { ZkError } from "../../client/index.ts";
 import type { EnsembleClient } from "../../client/index.ts";
-import { parseWholeNumber, wordAt } from "./shell-command.ts";
-import type { ShellCommand, ShellContext } from "./shell-command.ts";
-import { ShellError } from "./shell-error.ts";
-import { childPaths } from "./walk-tree.ts";
+import { CommandError } from "../output/command-error.ts";
+import { formatCount } from "../output/units.ts";
+import { formatNodeCount } from "./format-node-count.ts";
+import { scanTree } from "./scan-tree.ts";
+import { dryRunFlag, parseWholeNumber, wordAt } from "./shell-command.ts";
+import type { ShellArguments, ShellCommand } from "./shell-command.ts";
+import type { ShellContext } from "./shell-context.ts";
+import { stoppable } from "./stoppable.ts";
 
 const BATCH_MAX_DEFAULT = 1000;
 /** The most path bytes in a batch, well below the size of a request that servers accept. */
@@ -18,45 +22,91 @@ const BATCH_BYTES_MAX = 512 * 1024;
 /** Nodes that the servers refuse to delete; the nodes below them matter to all clients. */
 const ownNodes: readonly string[] = ["/zookeeper", "/zookeeper/config", "/zookeeper/quota"];
 
+interface Doomed {
+  readonly path: string;
+  /** The nodes, in the order of their deletion. */
+  readonly paths: readonly string[];
+  readonly ephemeralCount: number;
+}
+
 export const deleteall: ShellCommand = {
   name: "deleteall",
-  summary: "delete a node and everything below it",
-  flags: [{ name: "-b", value: "number", text: "nodes per transaction (1000)" }],
+  flags: [
+    { name: "-b", value: "number", text: "nodes per transaction (1000)" },
+    { name: "--yes", text: "do not ask, unless the path is the root of the ensemble" },
+    dryRunFlag,
+  ],
   words: ["path"],
   run: async (context, args) => {
-    const { client } = context;
-    const path = wordAt(args, 0);
+    const path = context.session.resolve(wordAt(args, 0));
     const batchText = args.flags.get("-b") ?? String(BATCH_MAX_DEFAULT);
     const batchMax = Math.max(1, parseWholeNumber(deleteall, "-b", batchText));
-    const isWhole = client.chroot === "";
-    if (isWhole && ownNodes.includes(path)) throw refusal(path, "the servers need it");
-    const found = await listTree(client, path);
-    const isOwn = (node: string): boolean => node === "/" || /^\/zookeeper(\/|$)/u.test(node);
-    const doomed = isWhole && path === "/" ? found.filter((node) => !isOwn(node)) : found;
-    if (path === "/") await confirmRoot(context, doomed.length);
-    for (const batch of batchesOf(doomed.reverse(), batchMax)) await deleteBatch(client, batch);
+    const doomed = await findDoomed(context, path);
+    const count = doomed.paths.length;
+    if (args.flags.has("--dry-run")) {
+      context.show({ ...doomed, count, dryRun: true }, ({ paths }) => [
+        ...paths,
+        `Would delete ${formatNodeCount(count)}`,
+      ]);
+      return;
+    }
+    await confirm(context, args, doomed);
+    await deleteNodes(context, doomed, batchMax);
+    context.show({ path, ephemeralCount: doomed.ephemeralCount, count, dryRun: false });
   },
 };
 
 /** Lists the subtree level by level, as zkCli does, so that the same batch fails in both shells. */
-async function listTree(client: EnsembleClient, path: string): Promise<string[]> {
-  if ((await client.exists(path)) === null) throw ZkError.withCode("noNode", "delete", { path });
-  const found = [path];
-  for (let at = 0; at < found.length; at++) {
-    for (const child of await childPaths(client, found[at] ?? path)) found.push(child);
-  }
-  return found;
+async function findDoomed(context: ShellContext, path: string): Promise<Doomed> {
+  const isWhole = context.client.chroot === "";
+  if (isWhole && ownNodes.includes(path)) throw refusal(path, "the servers need it");
+  const paths: string[] = [];
+  let ephemeralCount = 0;
+  await scanTree(context, { root: path, action: "delete" }, (node) => {
+    if (isWhole && path === "/" && /^\/(?:zookeeper(?:\/|$)|$)/u.test(node.path)) return;
+    paths.push(node.path);
+    if (node.stat.ephemeralOwner !== 0n) ephemeralCount += 1;
+  });
+  return { path, paths: paths.reverse(), ephemeralCount };
 }
 
-async function confirmRoot({ client, confirm }: ShellContext, count: number): Promise<void> {
-  if (confirm === undefined) {
-    if (client.chroot !== "") return;
-    throw refusal("/", "it contains everything; name the nodes to delete");
+async function confirm(
+  { client, user, isSingle, isZkCli }: ShellContext,
+  { flags }: ShellArguments,
+  { path, paths, ephemeralCount }: Doomed,
+): Promise<void> {
+  const isEverything = path === "/" && client.chroot === "";
+  if (user === undefined) {
+    if (isEverything) throw refusal(path, "it contains everything; name the nodes to delete");
+    return;
   }
-  const nodes = count === 1 ? "1 node" : `all ${count} nodes`;
-  if (!(await confirm(`Delete ${nodes} of ${client.chroot || "this ensemble"}?`))) {
-    throw refusal("/", "it was not confirmed");
+  // A script that calls zkCli for each command may run on a terminal, and expects no question.
+  if (!isEverything && (flags.has("--yes") || (isSingle && isZkCli))) return;
+  const where = isEverything ? "this ensemble" : client.chroot + (path === "/" ? "" : path);
+  const live = ephemeralCount === 0 ? "" : ` (${formatCount(ephemeralCount)} ephemeral)`;
+  if (!(await user.confirm(`Delete ${formatNodeCount(paths.length)} of ${where}${live}?`))) {
+    throw refusal(path, "it was not confirmed");
   }
+}
+
+function deleteNodes(context: ShellContext, doomed: Doomed, batchMax: number): Promise<void> {
+  const { client, progress, remark } = context;
+  const { path, paths } = doomed;
+  const onProgress = progress.of(`deleteall ${path}`);
+  return stoppable(context, async (signal) => {
+    let done = 0;
+    try {
+      for (const batch of batchesOf(paths, batchMax)) {
+        signal.throwIfAborted();
+        await deleteBatch(client, batch);
+        done += batch.length;
+        onProgress(done, paths.length);
+      }
+    } catch (error) {
+      if (done > 0) remark(`Deleted ${formatCount(done)} of ${formatNodeCount(paths.length)}`);
+      throw error;
+    }
+  });
 }
 
 function* batchesOf(paths: readonly string[], batchMax: number): Generator<string[]> {
@@ -95,6 +145,6 @@ async function deleteSingly(client: EnsembleClient, paths: readonly string[]): P
   }
 }
 
-function refusal(path: string, reason: string): ShellError {
-  return new ShellError("refused", `Cannot delete '${path}': ${reason}`);
+function refusal(path: string, reason: string): CommandError {
+  return new CommandError("refused", `Cannot delete '${path}': ${reason}`);
 }

@@ -1,7 +1,8 @@
 /** `delquota`: removes a node's quota, or one of its limits. */
+import type { EnsembleClient } from "../../client/index.ts";
 import { formatQuotaFigures } from "../../tree/index.ts";
 import { childrenOf, LIMITS_NAME, QUOTA_ROOT, readFigures } from "./quota-nodes.ts";
-import { wordAt, wrongUse } from "./shell-command.ts";
+import { dryRunFlag, wordAt, wrongUse } from "./shell-command.ts";
 import type { ShellCommand } from "./shell-command.ts";
 
 const figureNames = new Map([
@@ -13,37 +14,40 @@ const figureNames = new Map([
 
 export const delquota: ShellCommand = {
   name: "delquota",
-  summary: "remove a node's quota, or the limit that a flag names",
   flags: [
     { name: "-n", text: "the number of nodes" },
     { name: "-b", text: "the bytes" },
     { name: "-N", text: "the enforced number of nodes" },
     { name: "-B", text: "the enforced bytes" },
+    dryRunFlag,
   ],
   words: ["path"],
-  run: async ({ client, print }, args) => {
-    const path = wordAt(args, 0);
-    if (args.flags.size > 1) throw wrongUse(delquota, "use only one flag");
-    const folder = QUOTA_ROOT + path;
-    const limitsPath = `${folder}/${LIMITS_NAME}`;
+  run: async ({ client, session, show }, args) => {
+    const path = session.resolve(wordAt(args, 0));
+    const [limit, second] = [...args.flags.keys()].flatMap((flag) => figureNames.get(flag) ?? []);
+    if (second !== undefined) throw wrongUse(delquota, "use only one flag");
+    const dryRun = args.flags.has("--dry-run");
+    const limitsPath = `${QUOTA_ROOT}${path}/${LIMITS_NAME}`;
     const figures = await readFigures(client, limitsPath);
-    if (figures === null) {
-      print(`Quota does not exist for ${path}`);
-      return;
+    if (figures !== null && !dryRun) {
+      if (limit === undefined) await removeQuota(client, QUOTA_ROOT + path);
+      else await client.setData(limitsPath, formatQuotaFigures(figures.set(limit, -1n)));
     }
-    const [flag] = args.flags.keys();
-    if (flag !== undefined) {
-      figures.set(figureNames.get(flag) ?? flag, -1n);
-      await client.setData(limitsPath, formatQuotaFigures(figures));
-      return;
-    }
-    for (const name of (await childrenOf(client, folder)) ?? []) {
-      await client.delete(`${folder}/${name}`);
-    }
-    // Also deletes the parent nodes that are left empty.
-    for (let at = folder; at !== QUOTA_ROOT; at = at.slice(0, at.lastIndexOf("/"))) {
-      if (((await childrenOf(client, at)) ?? []).length > 0) break;
-      await client.delete(at);
-    }
+    show({ path, existed: figures !== null, limit: limit ?? null, dryRun }, ({ existed }) => {
+      if (!existed) return [`Quota does not exist for ${path}`];
+      const what = limit === undefined ? "the quota" : `the limit '${limit}'`;
+      return dryRun ? [`Would remove ${what} of ${path}`] : [];
+    });
   },
 };
+
+async function removeQuota(client: EnsembleClient, folder: string): Promise<void> {
+  for (const name of (await childrenOf(client, folder)) ?? []) {
+    await client.delete(`${folder}/${name}`);
+  }
+  // Also deletes the parent nodes that are left empty.
+  for (let at = folder; at !== QUOTA_ROOT; at = at.slice(0, at.lastIndexOf("/"))) {
+    if (((await childrenOf(client, at)) ?? []).length > 0) break;
+    await client.delete(at);
+  }
+}

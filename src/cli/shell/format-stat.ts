@@ -3,6 +3,8 @@
  * Times have the format of Java's `Date`, but are always in UTC.
  */
 import type { Stat } from "../../client/index.ts";
+import { formatId } from "../output/json-line.ts";
+import type { ShellArguments } from "./shell-command.ts";
 
 /** Returns the lines of a Stat. */
 export function formatStat(stat: Stat): string[] {
@@ -21,8 +23,9 @@ export function formatStat(stat: Stat): string[] {
   ];
 }
 
-function formatId(id: bigint): string {
-  return `0x${BigInt.asUintN(64, id).toString(16)}`;
+/** Returns the lines of a Stat if `-s` asks for them. */
+export function statIfWanted({ flags }: ShellArguments, stat: Stat): string[] {
+  return flags.has("-s") ? formatStat(stat) : [];
 }
 
 /** Formats a time like "Thu Jan 01 00:00:00 UTC 1970". */

@@ -2,21 +2,24 @@
  * Splits the words after a command's name into flags and other words, as zkCli does (Apache Commons
  * CLI, `DefaultParser`). Flags may stand anywhere; `-sw` is `-s -w`; a value may touch its flag
  * (`-v3`, `-v=3`); `--` ends the flags. In a script, any other word that begins with a hyphen is
- * refused, as in zkCli. Elsewhere, a hyphen begins a flag only if a letter follows it, so `-5` is
- * an ordinary word.
+ * refused, as in zkCli. Elsewhere, hyphens begin a flag only if a letter follows them, so `-5` is
+ * an ordinary word. Flags that zkCli lacks have two hyphens, and every command takes `--json`.
  */
-import { OLDER_WATCH, wrongUse } from "./shell-command.ts";
-import type { ShellArguments, ShellCommand, ShellContext, ShellFlag } from "./shell-command.ts";
+import { OLDER_WATCH, jsonFlag, wrongUse } from "./shell-command.ts";
+import type { ShellArguments, ShellCommand, ShellFlag } from "./shell-command.ts";
+import type { ShellContext } from "./shell-context.ts";
 
 type ParseContext = Pick<ShellContext, "isScript" | "remark" | "tolerate">;
 
-/** @throws ShellError `usage`, which shows how the command is used. */
+/** @throws CommandError `usage`, which shows how the command is used. */
 export function parseArguments(
   command: ShellCommand,
   words: readonly string[],
   context: ParseContext,
 ): ShellArguments {
-  const sorted = sortWords(command, words, context.isScript ? /^-./u : /^-[A-Za-z]/u);
+  const end = command.rest !== undefined && words.includes("--") ? words.indexOf("--") : Infinity;
+  const flagPattern = context.isScript ? /^-./u : /^--?[A-Za-z]/u;
+  const sorted = sortWords(command, words.slice(0, end), flagPattern);
   const names = command.words ?? [];
   const wordsMin = names.filter((name) => !name.startsWith("[")).length;
   if (sorted.words.length < wordsMin) {
@@ -24,7 +27,8 @@ export function parseArguments(
   }
   const further = sorted.words.slice(names.length);
   if (further.length > 0) meetFurtherWords(command, further, { sorted, context });
-  return { flags: sorted.flags, words: sorted.words.slice(0, names.length) };
+  const rest = words.slice(end + 1);
+  return { flags: sorted.flags, words: sorted.words.slice(0, names.length), rest };
 }
 
 interface SortedWords {
@@ -76,6 +80,8 @@ function isFlag(command: ShellCommand, word: string): boolean {
 function flagsIn(command: ShellCommand, word: string): [flag: string, value: string | undefined][] {
   const whole = find(command, word);
   if (whole !== undefined) return [[whole.name, whole.value === undefined ? "" : undefined]];
+  const [, name = "", assigned] = /^(--[^=]+)=(.*)$/su.exec(word) ?? [];
+  if (find(command, name)?.value !== undefined) return [[name, assigned]];
   const found: [string, string | undefined][] = [];
   for (let index = 1; index < word.length; index++) {
     const flag = find(command, `-${word.charAt(index)}`);
@@ -93,7 +99,7 @@ function flagsIn(command: ShellCommand, word: string): [flag: string, value: str
 }
 
 function find(command: ShellCommand, name: string): ShellFlag | undefined {
-  return command.flags?.find((flag) => flag.name === name);
+  return [...(command.flags ?? []), jsonFlag].find((flag) => flag.name === name);
 }
 
 /** Handles surplus words. zkCli ignores them, except for the older form of `-w`. */
@@ -109,7 +115,10 @@ function meetFurtherWords(
   } else if (command.olderWord === "version" && further.length === 1 && /^-?\d+$/u.test(first)) {
     context.remark(`'${first}' is ignored: -v sets a version`);
   } else {
-    const problem = `'${first}' is unexpected: data with spaces needs quotes`;
-    context.tolerate(wrongUse(command, problem));
+    const hint =
+      command.rest === undefined ? "data with spaces needs quotes" : "put '--' before a command";
+    const mistake = wrongUse(command, `'${first}' is unexpected: ${hint}`);
+    if (command.isStrict === true) throw mistake;
+    context.tolerate(mistake);
   }
 }

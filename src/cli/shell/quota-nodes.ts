@@ -4,7 +4,7 @@
  */
 import type { EnsembleClient } from "../../client/index.ts";
 import { ZkError } from "../../client/index.ts";
-import { parseQuotaFigures } from "../../tree/index.ts";
+import { formatQuotaFigures, parseQuotaFigures } from "../../tree/index.ts";
 import type { QuotaFigures } from "../../tree/index.ts";
 
 /** The node below which all quotas are. */
@@ -19,6 +19,12 @@ export async function readFigures(
   path: string,
 ): Promise<QuotaFigures | null> {
   return unlessMissing(async () => parseQuotaFigures((await client.getData(path)).data));
+}
+
+/** Returns figures for a result: as numbers by name, and as the text of their node. */
+export function describeFigures(figures: QuotaFigures): { readonly text: string } {
+  const numbers = [...figures].map(([name, value]) => [name, Number(value)] as const);
+  return { ...Object.fromEntries(numbers), text: formatQuotaFigures(figures) };
 }
 
 /** Returns the names of a node's children; null when the node does not exist. */

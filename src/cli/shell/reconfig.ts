@@ -4,13 +4,12 @@
 import { readFileSync } from "node:fs";
 import { decodeText } from "../../base/index.ts";
 import type { MembershipChange } from "../../client/index.ts";
-import { formatStat } from "./format-stat.ts";
+import { statIfWanted } from "./format-stat.ts";
 import { wrongUse } from "./shell-command.ts";
 import type { ShellArguments, ShellCommand } from "./shell-command.ts";
 
 export const reconfig: ShellCommand = {
   name: "reconfig",
-  summary: "change the members of the ensemble: add and remove some, or replace all",
   flags: [
     { name: "-s", text: "also print the new stat" },
     {
@@ -23,11 +22,14 @@ export const reconfig: ShellCommand = {
     { name: "-members", value: "members", text: "all future members, in the form of -add" },
     { name: "-file", value: "path", text: "the same from a file, one per line" },
   ],
-  run: async ({ client, print }, args) => {
+  run: async ({ client, show }, args) => {
     const fromVersion = fromVersionOf(args);
-    const { text, stat } = await client.reconfigure(changeOf(args), { fromVersion });
-    print(`Committed new configuration:\n${text}`);
-    if (args.flags.has("-s")) for (const line of formatStat(stat)) print(line);
+    const { version, text, stat } = await client.reconfigure(changeOf(args), { fromVersion });
+    show({ version, text, stat }, () => [
+      "Committed new configuration:",
+      text,
+      ...statIfWanted(args, stat),
+    ]);
   },
 };
 

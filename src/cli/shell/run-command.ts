@@ -1,82 +1,114 @@
-/** Runs one command, and creates the context of commands from a session and streams. */
-import type { Readable, Writable } from "node:stream";
-import type { WatchEvent } from "../../client/index.ts";
+/** Runs one command of the shell: parses its words, creates its context, and reports a failure. */
+import { ZkError } from "../../client/index.ts";
+import type { WatchEvent, Watcher } from "../../client/index.ts";
+import { isValidPath } from "../../wire/index.ts";
+import { CommandError, ExitCode, exitCodeOfRequest } from "../output/command-error.ts";
+import type { OutputFlags } from "../output/output.ts";
 import { findCommand } from "./commands.ts";
-import { formatEvent } from "./format-event.ts";
+import { nameMissingParent } from "./missing-parents.ts";
 import { parseArguments } from "./parse-arguments.ts";
-import type { ShellArguments, ShellCommand, ShellContext } from "./shell-command.ts";
-import type { ShellSession } from "./shell-session.ts";
-import { splitLine } from "./split-line.ts";
-import { escapeForTerminal } from "../output/terminal-text.ts";
+import type { ShellContext, ShellSetting } from "./shell-context.ts";
+import { createOutput } from "./shell-output.ts";
+import type { ShellOutput } from "./shell-output.ts";
+import { splitLine, splitTypedLine } from "./split-line.ts";
 
-/** The shell's input and output streams. */
-export interface ShellStreams {
-  readonly stdin: Readable & { readonly isTTY?: boolean };
-  readonly stdout: Writable & { readonly isTTY?: boolean };
-  readonly stderr: Writable;
+/** One run of the shell. */
+export interface Shell extends ShellSetting {
+  readonly flags: OutputFlags;
+  /** Opens the session, if a single command needs one. */
+  readonly prepare?: () => Promise<void>;
 }
 
-/** The parts of a context that differ between a terminal, a script and a single command. */
-export type ContextOptions = Pick<ShellContext, "version"> &
-  Partial<Pick<ShellContext, "confirm" | "isScript" | "isSingle" | "newWatch">>;
+/** An error that the user can act on. Any other error is a bug in Ensemble. */
+type Failure = Error & { readonly code: unknown; readonly exitCode?: unknown };
 
-/** A valid command with its arguments. */
-export interface GivenCommand {
-  readonly command: ShellCommand;
-  readonly args: ShellArguments;
+/**
+ * Runs a command and returns its exit code. A single command that sets a watch waits for the event.
+ *
+ * @throws CommandError, ZkError; with `--json` it has printed the error as a result.
+ */
+export async function runCommand(shell: Shell, words: readonly string[]): Promise<number> {
+  const ownWords = words.includes("--") ? words.slice(0, words.indexOf("--")) : words;
+  const json = shell.flags.json === true || ownWords.includes("--json");
+  const output = createOutput(shell, { ...shell.flags, json });
+  try {
+    return await carryOut(shell, output, words);
+  } catch (caught) {
+    const error = await explain(shell, caught);
+    showFailure(output, error, shell.isZkCli);
+    throw error;
+  } finally {
+    output.progress.end();
+  }
 }
 
-/** Runs one command given as words. @throws ShellError, ZkError */
-export async function runCommand(context: ShellContext, words: readonly string[]): Promise<void> {
-  const { command, args } = readCommand(context, words);
-  await command.run(context, args);
+/** Returns the words of a line that was typed or read from a script. */
+export function wordsOf({ isScript }: Shell, line: string): string[] {
+  return isScript ? splitLine(line) : splitTypedLine(line);
 }
 
-/** Parses words as a command, without running it. @throws ShellError `usage` */
-export function readCommand(context: ShellContext, words: readonly string[]): GivenCommand {
-  const [name = "", ...rest] = words;
-  const command = findCommand(name);
-  return { command, args: parseArguments(command, rest, context) };
+export function isFailure(error: unknown): error is Failure {
+  return error instanceof Error && "code" in error;
 }
 
-export function createContext(
-  session: ShellSession,
-  { stdout, stderr }: Pick<ShellStreams, "stdout" | "stderr">,
-  options: ContextOptions,
-): ShellContext {
-  const print = (line: string): void => {
-    stdout.write(`${line}\n`);
-  };
-  const printEvent = (event: WatchEvent): void => {
-    // When the user ends the session, the end of its watches is no news.
-    const isNews = event.type !== "watchLost" || session.isLost;
-    if (session.printsWatches && isNews) for (const line of formatEvent(event)) print(line);
-  };
-  const remark = (line: string): void => {
-    stderr.write(`${line}\n`);
+/** Returns the exit code of a failure. zkCli has one code for all. */
+export function exitCodeOf(failure: Failure, isZkCli: boolean): number {
+  if (isZkCli) return ExitCode.refused;
+  if (failure instanceof ZkError) return exitCodeOfRequest(failure.code);
+  return typeof failure.exitCode === "number" ? failure.exitCode : ExitCode.refused;
+}
+
+/** Prints a failure as a result, which only JSON output shows. */
+export function showFailure({ show }: ShellOutput, error: unknown, isZkCli: boolean): void {
+  if (!isFailure(error)) return;
+  const { code, message } = error;
+  const path = error instanceof ZkError ? error.path : undefined;
+  show({ error: { code, message, path, exitCode: exitCodeOf(error, isZkCli) } });
+}
+
+async function explain({ session }: Shell, error: unknown): Promise<unknown> {
+  if (!(error instanceof ZkError)) return error;
+  if (error.code === "badArguments" && !isValidPath(error.path ?? "/")) {
+    return new CommandError("usage", error.message, { cause: error });
+  }
+  return session.state === "connected" ? nameMissingParent(session.client, error) : error;
+}
+
+async function carryOut(
+  shell: Shell,
+  output: ShellOutput,
+  [name = "", ...words]: readonly string[],
+): Promise<number> {
+  let exitCode: number = ExitCode.ok;
+  const events: Promise<WatchEvent>[] = [];
+  const awaitedWatch = (): Watcher => {
+    const { promise, resolve } = Promise.withResolvers<WatchEvent>();
+    events.push(promise);
+    return resolve;
   };
   const context: ShellContext = {
+    ...shell,
+    ...output,
     get client() {
-      return session.client;
+      return shell.session.client;
     },
-    session,
-    print,
-    printData: (data) => {
-      if (stdout.isTTY === true) print(escapeForTerminal(data));
-      else stdout.write(Buffer.concat([data, Buffer.from("\n")]));
+    setExitCode: (code) => {
+      exitCode = shell.isZkCli ? Math.min(code, ExitCode.refused) : code;
     },
-    remark,
-    newWatch: () => printEvent,
-    printEvent,
-    runLine: async (line) => runCommand(context, splitLine(line)),
-    confirm: undefined,
+    newWatch: shell.isSingle ? awaitedWatch : () => output.printEvent,
+    runLine: async (line) => {
+      exitCode = await carryOut(shell, output, wordsOf(shell, line));
+    },
     tolerate: (mistake) => {
-      if (options.isScript !== true) throw mistake;
-      remark(mistake.message);
+      if (!shell.isScript) throw mistake;
+      output.remark(mistake.message);
     },
-    isScript: false,
-    isSingle: false,
-    ...options,
   };
-  return context;
+  // Checks the command before connecting, so that a typing mistake is reported at once.
+  const command = findCommand(name);
+  const args = parseArguments(command, words, context);
+  if (command.isLocal !== true) await shell.prepare?.();
+  await command.run(context, args);
+  for (const event of events) output.printEvent(await event);
+  return exitCode;
 }

@@ -1,12 +1,13 @@
 /**
  * The shell without arguments: runs lines one after the other, until the input or the session ends.
- * On a terminal, a failure is only printed. Lines from a pipe or file are a script, which succeeds
- * or fails with its last command, as with zkCli. Lines that begin with `#` are comments.
+ * On a terminal, a failure is only printed. Lines from a pipe or file are a script, which ends with
+ * the code of its last failed command. For callers that expect zkCli, only the last command counts.
+ * Lines that begin with `#` are comments.
  */
-import { runCommand } from "./run-command.ts";
-import type { ShellContext } from "./shell-command.ts";
-import { ShellError } from "./shell-error.ts";
-import { splitLine } from "./split-line.ts";
+import { CommandError, ExitCode } from "../output/command-error.ts";
+import { exitCodeOf, isFailure, runCommand, wordsOf } from "./run-command.ts";
+import type { Shell } from "./run-command.ts";
+import { createOutput } from "./shell-output.ts";
 
 /** A source of lines, which returns each line on request. */
 export type LineSource = AsyncIterator<string, unknown>;
@@ -18,46 +19,37 @@ export interface RunOptions {
 }
 
 /**
- * Runs the lines of a source.
+ * Runs the lines of a source, and returns the shell's exit code.
  *
- * @throws ShellError `script` when the session ended by itself, or the last command of a script
- *     failed.
+ * @throws CommandError `notServing` when the session ended by itself.
  */
 export async function runLines(
-  context: ShellContext,
+  shell: Shell,
   source: LineSource,
   options: RunOptions = {},
-): Promise<void> {
-  const { session, isScript } = context;
-  const outcomes: boolean[] = [];
+): Promise<number> {
+  const { session } = shell;
+  const { remark } = createOutput(shell, shell.flags);
+  const codes: number[] = [];
   while (!session.isOver && !session.isLost) {
     const next = await Promise.race([source.next(), session.lost]);
     if (next === undefined || next.done === true) break;
     // The history includes comments and blank lines, because `redo` counts them, as in zkCli.
     if (next.value !== "") session.history.push(next.value);
     if (/^\s*(?:#|$)/u.test(next.value)) continue;
-    const isDone = await runLine(context, next.value);
-    if (!session.isOver) outcomes.push(isDone);
-    if (!isDone && options.stopOnError === true) break;
+    const code = await runCommand(shell, wordsOf(shell, next.value)).catch((error: unknown) => {
+      if (!isFailure(error)) throw error;
+      remark(error.message);
+      return exitCodeOf(error, shell.isZkCli);
+    });
+    if (!session.isOver) codes.push(code);
+    if (code !== ExitCode.ok && options.stopOnError === true) break;
   }
   if (session.isLost) {
-    throw new ShellError("script", `Cannot continue: the session is ${session.state}`);
+    throw new CommandError("notServing", `Cannot continue: the session is ${session.state}`);
   }
-  const failures = outcomes.filter((isDone) => !isDone).length;
-  if (failures === 0 || !isScript) return;
-  const summary = `${failures} of ${outcomes.length} commands failed`;
-  if (outcomes.at(-1) === false) throw new ShellError("script", summary);
-  context.remark(summary);
-}
-
-/** Runs a line and prints its error, if any; returns whether it succeeded. */
-async function runLine(context: ShellContext, line: string): Promise<boolean> {
-  try {
-    await runCommand(context, splitLine(line));
-    return true;
-  } catch (error) {
-    if (!(error instanceof Error) || !("code" in error)) throw error;
-    context.remark(error.message);
-    return false;
-  }
+  const failures = codes.filter((code) => code !== ExitCode.ok);
+  if (failures.length === 0 || !shell.isScript) return ExitCode.ok;
+  remark(`${failures.length} of ${codes.length} commands failed`);
+  return (shell.isZkCli ? codes : failures).at(-1) ?? ExitCode.ok;
 }

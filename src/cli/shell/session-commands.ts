@@ -1,40 +1,62 @@
-/** Commands for the shell itself: its connection, its history, and the events of its watches. */
+/** Commands for the shell itself: its connection, current node, history and events of watches. */
+import { ZkError } from "../../client/index.ts";
+import { CommandError } from "../output/command-error.ts";
 import { wordAt, wrongUse } from "./shell-command.ts";
 import type { ShellCommand } from "./shell-command.ts";
-import { ShellError } from "./shell-error.ts";
 
 export const connect: ShellCommand = {
   name: "connect",
-  summary: "end the session and open another one, optionally on other servers",
   words: ["[host:port,…/chroot]"],
-  run: async ({ session }, { words: [servers] }) => session.connect(servers),
+  run: async ({ session, show }, { words: [servers] }) => {
+    await session.connect(servers);
+    show({ servers: session.servers, sessionId: session.client.sessionId });
+  },
 };
 
 export const close: ShellCommand = {
   name: "close",
-  summary: "end the session, but not the shell",
-  run: async ({ session }) => session.close(),
+  run: async ({ session, show }) => {
+    await session.close();
+    show({ state: session.state });
+  },
 };
 
 export const quit: ShellCommand = {
   name: "quit",
-  summary: "end the session and the shell",
   run: ({ session }) => {
     session.isOver = true;
   },
 };
 
+export const cd: ShellCommand = {
+  name: "cd",
+  words: ["[path]"],
+  isStrict: true,
+  run: async ({ client, session, show }, { words: [word = "/"] }) => {
+    const path = session.resolve(word, "/");
+    if ((await client.exists(path)) === null) throw ZkError.withCode("noNode", "go to", { path });
+    session.currentPath = path;
+    show({ path });
+  },
+};
+
+export const pwd: ShellCommand = {
+  name: "pwd",
+  isLocal: true,
+  run: ({ session, show }) => {
+    show({ path: session.currentPath ?? "/" }, ({ path }) => [path]);
+  },
+};
+
 export const history: ShellCommand = {
   name: "history",
-  summary: "list the previous lines with their numbers",
-  run: ({ session, print }) => {
-    for (const [index, line] of session.history.entries()) print(`${index} - ${line}`);
+  run: ({ session, show }) => {
+    show({ lines: session.history }, ({ lines }) => lines.map((line, at) => `${at} - ${line}`));
   },
 };
 
 export const redo: ShellCommand = {
   name: "redo",
-  summary: "repeat a line of the history",
   words: ["number"],
   run: async ({ session, runLine }, args) => {
     const text = wordAt(args, 0);
@@ -42,7 +64,7 @@ export const redo: ShellCommand = {
     if (line === undefined || Number(text) >= session.history.length - 1) {
       throw wrongUse(redo, `the history has no line '${text}' before this one`);
     }
-    if (/^\s*redo\b/u.test(line)) throw new ShellError("usage", `Cannot redo '${line}'`);
+    if (/^\s*redo\b/u.test(line)) throw new CommandError("usage", `Cannot redo '${line}'`);
     session.history[session.history.length - 1] = line;
     await runLine(line);
   },
@@ -50,10 +72,11 @@ export const redo: ShellCommand = {
 
 export const printwatches: ShellCommand = {
   name: "printwatches",
-  summary: "turn the events of watches on or off; without a word, print the setting",
   words: ["[on|off]"],
-  run: ({ session, print }, { words: [text] }) => {
-    if (text === undefined) print(`printwatches is ${session.printsWatches ? "on" : "off"}`);
-    else session.printsWatches = text === "on";
+  run: ({ session, show }, { words: [text] }) => {
+    if (text !== undefined) session.printsWatches = text === "on";
+    show({ printwatches: session.printsWatches }, (result) =>
+      text === undefined ? [`printwatches is ${result.printwatches ? "on" : "off"}`] : [],
+    );
   },
 };

@@ -1,25 +1,40 @@
 /** `set`: replaces the data of a node. */
-import { formatStat } from "./format-stat.ts";
+import { explainingSize, fromFileFlag, readData } from "./data-file.ts";
+import { statIfWanted } from "./format-stat.ts";
 import { versionOf, wordAt, wrongUse } from "./shell-command.ts";
-import type { ShellCommand } from "./shell-command.ts";
+import type { ShellArguments, ShellCommand } from "./shell-command.ts";
+import type { ShellContext } from "./shell-context.ts";
 
 export const set: ShellCommand = {
   name: "set",
-  summary: "replace a node's data",
   flags: [
     { name: "-s", text: "also print the new stat" },
     { name: "-v", value: "version", text: "only if the node has this version" },
     { name: "-b", text: "the data is in base64" },
+    fromFileFlag,
   ],
-  words: ["path", "data"],
+  words: ["path", "[data]"],
   olderWord: "version",
-  run: async ({ client, print }, args) => {
-    const text = wordAt(args, 1);
-    const data = args.flags.has("-b") ? parseBase64(text) : text;
-    const stat = await client.setData(wordAt(args, 0), data, versionOf(set, args));
-    if (args.flags.has("-s")) for (const line of formatStat(stat)) print(line);
+  run: async (context, args) => {
+    const { client, session, show, remark, isSingle } = context;
+    const path = session.resolve(wordAt(args, 0));
+    const version = versionOf(set, args);
+    const data = await dataOf(context, args);
+    const stat = await explainingSize(data, client.setData(path, data, version));
+    show({ path, stat }, () => statIfWanted(args, stat));
+    if (isSingle && data === "-") remark("The data is now '-'; '--file -' reads standard input");
   },
 };
+
+async function dataOf(context: ShellContext, args: ShellArguments): Promise<Buffer | string> {
+  const [text, file] = [args.words[1], args.flags.get("--file")];
+  if (file === undefined) {
+    if (text === undefined) throw wrongUse(set, "data is missing");
+    return args.flags.has("-b") ? parseBase64(text) : text;
+  }
+  if (text === undefined && !args.flags.has("-b")) return readData(context, file);
+  throw wrongUse(set, "--file takes the place of data and -b");
+}
 
 function parseBase64(text: string): Buffer {
   const digits = text.replace(/={0,2}$/u, "");

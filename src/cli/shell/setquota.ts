@@ -6,10 +6,18 @@ import { ZkError } from "../../client/index.ts";
 import type { EnsembleClient } from "../../client/index.ts";
 import { figure, formatQuotaFigures } from "../../tree/index.ts";
 import type { QuotaFigures } from "../../tree/index.ts";
-import { LIMITS_NAME, QUOTA_ROOT, readFigures, childrenOf, USAGE_NAME } from "./quota-nodes.ts";
+import { CommandError } from "../output/command-error.ts";
+import { parentsOf } from "./missing-parents.ts";
+import {
+  LIMITS_NAME,
+  QUOTA_ROOT,
+  USAGE_NAME,
+  childrenOf,
+  describeFigures,
+  readFigures,
+} from "./quota-nodes.ts";
 import { wordAt, wrongUse } from "./shell-command.ts";
-import type { ShellArguments, ShellCommand, ShellContext } from "./shell-command.ts";
-import { ShellError } from "./shell-error.ts";
+import type { ShellArguments, ShellCommand } from "./shell-command.ts";
 import { walkTree } from "./walk-tree.ts";
 
 /** Each flag with the name of its figure and the range of its values. */
@@ -22,7 +30,6 @@ const limits = [
 
 export const setquota: ShellCommand = {
   name: "setquota",
-  summary: "limit the nodes or bytes of a subtree; one flag at a time",
   flags: [
     { name: "-n", value: "nodes", text: "more are allowed, but logged" },
     { name: "-b", value: "bytes", text: "more are allowed, but logged" },
@@ -30,9 +37,8 @@ export const setquota: ShellCommand = {
     { name: "-B", value: "bytes", text: "more are refused if the servers have enforceQuota" },
   ],
   words: ["path"],
-  run: async (context, args) => {
-    const { client } = context;
-    const path = wordAt(args, 0);
+  run: async ({ client, session, show }, args) => {
+    const path = session.resolve(wordAt(args, 0));
     const limit = limitOf(args);
     if (path === "/" || path.startsWith(QUOTA_ROOT)) throw refusal(path, "it cannot have one");
     if ((await client.exists(path)) === null) {
@@ -45,7 +51,10 @@ export const setquota: ShellCommand = {
     figures.set(limit.name, limit.value);
     if (present === null) await makeQuota(client, path, formatQuotaFigures(figures));
     else await client.setData(`${folder}/${LIMITS_NAME}`, formatQuotaFigures(figures));
-    await warnOfExcess(context, folder, figures);
+    const warnings = await findExcess(client, folder, figures);
+    show({ path, limits: describeFigures(figures), warnings }, () =>
+      warnings.map((warning) => `[Warning]: ${warning}`),
+    );
   },
 };
 
@@ -63,9 +72,7 @@ function limitOf({ flags }: ShellArguments): { readonly name: string; readonly v
 }
 
 async function refuseSecondQuota(client: EnsembleClient, path: string): Promise<void> {
-  const names = path.split("/").slice(1, -1);
-  for (let depth = 1; depth <= names.length; depth++) {
-    const above = `/${names.slice(0, depth).join("/")}`;
+  for (const above of parentsOf(path)) {
     const found = await childrenOf(client, QUOTA_ROOT + above);
     if (found === null) break;
     if (found.includes(LIMITS_NAME)) throw refusal(path, `its parent '${above}' has a quota`);
@@ -90,11 +97,13 @@ async function makeQuota(client: EnsembleClient, path: string, text: string): Pr
   await client.create(`${QUOTA_ROOT}${path}/${USAGE_NAME}`, "count=0,bytes=0");
 }
 
-async function warnOfExcess(
-  { client, print }: ShellContext,
+/** Returns a warning for each figure whose use is above a limit. */
+async function findExcess(
+  client: EnsembleClient,
   folder: string,
   figures: QuotaFigures,
-): Promise<void> {
+): Promise<string[]> {
+  const warnings: string[] = [];
   const usage = (await readFigures(client, `${folder}/${USAGE_NAME}`)) ?? new Map<string, bigint>();
   for (const [name, hardName] of [
     ["count", "countHardLimit"],
@@ -105,10 +114,11 @@ async function warnOfExcess(
       (limit) => limit > -1n && limit < used,
     );
     const warning = `the ${name} quota you create is less than the existing ${name}:${used}`;
-    if (isOver) print(`[Warning]: ${warning}`);
+    if (isOver) warnings.push(warning);
   }
+  return warnings;
 }
 
-function refusal(path: string, reason: string): ShellError {
-  return new ShellError("refused", `Cannot set a quota on '${path}': ${reason}`);
+function refusal(path: string, reason: string): CommandError {
+  return new CommandError("refused", `Cannot set a quota on '${path}': ${reason}`);
 }

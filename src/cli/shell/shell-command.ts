@@ -3,44 +3,10 @@
  * flags and their output follow ZooKeeper's `zkCli`, so that habits and scripts carry over. The
  * help is generated from these definitions.
  */
-import type { EnsembleClient, Watcher } from "../../client/index.ts";
-import { ShellError } from "./shell-error.ts";
-import type { ShellSession } from "./shell-session.ts";
-
-/** The context that a command runs in. */
-export interface ShellContext {
-  /** @throws ShellError `notConnected` after `close`. */
-  readonly client: EnsembleClient;
-  readonly session: ShellSession;
-  /** Prints one line. */
-  readonly print: (line: string) => void;
-  /**
-   * Prints a node's data and a line end. The data is escaped on a terminal, and unchanged
-   * elsewhere.
-   */
-  readonly printData: (data: Buffer) => void;
-  /** Prints a line that is not part of the result to standard error. */
-  readonly remark: (line: string) => void;
-  /** Creates a watcher for a read. The shell prints the watcher's event when it comes. */
-  readonly newWatch: () => Watcher;
-  /**
-   * Prints an event, as the watchers of `newWatch` do; but a single command does not wait for the
-   * event.
-   */
-  readonly printEvent: Watcher;
-  /** Runs another line, as `redo` does. */
-  readonly runLine: (line: string) => Promise<void>;
-  /** Asks the user at the terminal for confirmation; undefined when there is no terminal. */
-  readonly confirm: ((question: string) => Promise<boolean>) | undefined;
-  /** Handles a mistake that does not stop zkCli: prints it in a script, and throws it elsewhere. */
-  readonly tolerate: (mistake: ShellError) => void;
-  /** Whether lines come from a pipe or file. Such lines must have the same effect as in zkCli. */
-  readonly isScript: boolean;
-  /** Whether the session ends with this command. */
-  readonly isSingle: boolean;
-  /** The version of this program. */
-  readonly version: string;
-}
+import type { Watcher } from "../../client/index.ts";
+import { CommandError } from "../output/command-error.ts";
+import type { CommandName } from "./command-list.ts";
+import type { ShellContext } from "./shell-context.ts";
 
 /** The words after a command's name, split into flags and other words. */
 export interface ShellArguments {
@@ -48,6 +14,8 @@ export interface ShellArguments {
   readonly flags: ReadonlyMap<string, string>;
   /** The other words, in order. */
   readonly words: readonly string[];
+  /** The words after `--`, for a command with `rest`. */
+  readonly rest: readonly string[];
 }
 
 /** A flag of a command. */
@@ -61,11 +29,14 @@ export interface ShellFlag {
 
 /** One command. */
 export interface ShellCommand {
-  readonly name: string;
-  readonly summary: string;
+  readonly name: CommandName;
   readonly flags?: readonly ShellFlag[];
   /** Names of the words after the flags; words in brackets are optional. */
   readonly words?: readonly string[];
+  /** The name of the words after `--`, if they are a list of their own. */
+  readonly rest?: string;
+  /** Whether surplus words are an error in scripts too. zkCli's own commands ignore them there. */
+  readonly isStrict?: true;
   /** The meaning of an additional word in older versions of zkCli. */
   readonly olderWord?: "watch" | "version";
   /** Whether the command works without a session. */
@@ -73,12 +44,20 @@ export interface ShellCommand {
   readonly run: (context: ShellContext, args: ShellArguments) => Promise<void> | void;
 }
 
+/** The flag that all commands take. */
+export const jsonFlag: ShellFlag = { name: "--json", text: "print the result as JSON" };
+
+export const dryRunFlag: ShellFlag = {
+  name: "--dry-run",
+  text: "print what would be done, and change nothing",
+};
+
 /** Returns the usage of a command, for example "get [-s] [-w] path". */
-export function usageOf({ name, flags = [], words = [] }: ShellCommand): string {
+export function usageOf({ name, flags = [], words = [], rest }: ShellCommand): string {
   const flagTexts = flags.map((flag) => {
     return flag.value === undefined ? `[${flag.name}]` : `[${flag.name} ${flag.value}]`;
   });
-  return [name, ...flagTexts, ...words].join(" ");
+  return [name, ...flagTexts, ...words, ...(rest === undefined ? [] : [`[-- ${rest}]`])].join(" ");
 }
 
 /** Returns the word at `index`, which the command's definition requires. */
@@ -92,7 +71,7 @@ export function versionOf(command: ShellCommand, args: ShellArguments): number {
   return text === undefined ? -1 : parseWholeNumber(command, "-v", text);
 }
 
-/** Parses the value of a flag as a whole number. @throws ShellError `usage` */
+/** Parses the value of a flag as a whole number. @throws CommandError `usage` */
 export function parseWholeNumber(command: ShellCommand, flag: string, text: string): number {
   const number = Number(text);
   if (/^[+-]?\d+$/u.test(text) && Number.isSafeInteger(number)) return number;
@@ -109,7 +88,7 @@ export function watchOf(context: ShellContext, args: ShellArguments): { watch?: 
 export const OLDER_WATCH = "watch";
 
 /** Creates an error that shows how `command` is used. */
-export function wrongUse(command: ShellCommand, problem: string): ShellError {
+export function wrongUse(command: ShellCommand, problem: string): CommandError {
   const message = `Cannot run ${command.name}: ${problem}; usage: ${usageOf(command)}`;
-  return new ShellError("usage", message);
+  return new CommandError("usage", message);
 }

@@ -1,9 +1,10 @@
 /**
  * The state that the commands of one shell share: the connection, which `close` and `connect` end
- * and replace, the lines typed so far, and whether the events of watches are printed.
+ * and replace, the current node, the lines typed so far, and whether events are printed.
  */
+import { posix } from "node:path";
 import type { EnsembleClient } from "../../client/index.ts";
-import { ShellError } from "./shell-error.ts";
+import { CommandError } from "../output/command-error.ts";
 
 /** Connects a client to the servers of a connection string. */
 export type Connect = (servers: string) => Promise<EnsembleClient>;
@@ -14,6 +15,13 @@ export class ShellSession {
   printsWatches = true;
   /** Whether the shell must end, after `quit` or Ctrl-C. */
   isOver = false;
+  /**
+   * The node at which relative paths begin. Null in a script until its first `cd`: zkCli refuses
+   * relative paths, and its scripts must not change other nodes here.
+   */
+  currentPath: string | null = null;
+  /** Ends the running command in good order, if that command handles Ctrl-C itself. */
+  stopCommand: (() => void) | undefined;
   /** Resolves when a session ends that nobody closed. */
   readonly lost: Promise<void>;
   readonly #connect: Connect;
@@ -33,10 +41,10 @@ export class ShellSession {
     return this.#servers;
   }
 
-  /** @throws ShellError `notConnected` */
+  /** @throws CommandError `notServing` */
   get client(): EnsembleClient {
     if (this.#client !== undefined) return this.#client;
-    throw new ShellError("notConnected", "Not connected: 'connect' opens a session");
+    throw new CommandError("notServing", "Not connected: 'connect' opens a session");
   }
 
   /** "closed" after `close`, else the state of the client. */
@@ -49,9 +57,26 @@ export class ShellSession {
     return this.#client !== undefined && this.#client.hasEnded;
   }
 
+  /**
+   * Returns the absolute path for a word. An empty word stays invalid, because it often comes from
+   * a variable that is not set.
+   *
+   * @param fallback - where relative paths begin if there is no current node.
+   */
+  resolve(word: string, fallback?: "/"): string {
+    const from = this.currentPath ?? fallback;
+    return from === undefined || word === "" ? word : posix.resolve(from, word);
+  }
+
+  /** Opens another session, which the caller closes. @throws ZkError */
+  connectBeside(servers: string): Promise<EnsembleClient> {
+    return this.#connect(servers);
+  }
+
   /** Ends the current session, if any, and opens another on `servers`. @throws ZkError */
   async connect(servers = this.#servers): Promise<void> {
     await this.close();
+    if (servers !== this.#servers && this.currentPath !== null) this.currentPath = "/";
     this.#servers = servers;
     const client = await this.#connect(servers);
     this.#client = client;

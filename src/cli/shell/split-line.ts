@@ -19,3 +19,17 @@ export function splitLine(line: string): string[] {
     return quotedPattern.exec(word)?.[2] ?? word;
   });
 }
+
+/**
+ * Splits a line that a person has typed. JSON at the end of `create` or `set` is one word there,
+ * also with spaces in it.
+ */
+export function splitTypedLine(line: string): string[] {
+  const [, start = "", data = ""] = /^(\s*(?:create|set)\s.*?)\s([{[].*)$/u.exec(line) ?? [];
+  try {
+    JSON.parse(data);
+    return [...splitLine(start), data.trimEnd()];
+  } catch {
+    return splitLine(line);
+  }
+}

@@ -6,14 +6,13 @@ import type { ShellCommand } from "./shell-command.ts";
 
 export const stat: ShellCommand = {
   name: "stat",
-  summary: "print a node's stat",
   flags: [{ name: "-w", text: "watch, also for a node that does not exist yet" }],
   words: ["path"],
   olderWord: "watch",
   run: async (context, args) => {
-    const path = wordAt(args, 0);
+    const path = context.session.resolve(wordAt(args, 0));
     const found = await context.client.exists(path, watchOf(context, args));
     if (found === null) throw ZkError.withCode("noNode", "print stat of", { path });
-    for (const line of formatStat(found)) context.print(line);
+    context.show({ path, stat: found }, () => formatStat(found));
   },
 };

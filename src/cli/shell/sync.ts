@@ -4,10 +4,10 @@ import type { ShellCommand } from "./shell-command.ts";
 
 export const sync: ShellCommand = {
   name: "sync",
-  summary: "wait until the server has caught up with the leader",
   words: ["path"],
-  run: async ({ client, print }, args) => {
-    await client.sync(wordAt(args, 0));
-    print("Sync is OK");
+  run: async ({ client, session, show }, args) => {
+    const path = session.resolve(wordAt(args, 0));
+    await client.sync(path);
+    show({ path }, () => ["Sync is OK"]);
   },
 };

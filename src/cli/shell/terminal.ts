@@ -1,18 +1,42 @@
 /**
  * The shell's terminal: prompts for lines, completes them at Tab, and asks for confirmation before
- * an action that cannot be undone. Ctrl-C clears the typed line; while a command runs, it ends the
- * shell. Ctrl-D leaves.
+ * an action that cannot be undone. Ctrl-C clears the typed line, and stops a `watch` or a search.
+ * During any other command it ends the shell. Ctrl-D leaves.
  */
 import { createInterface } from "node:readline";
 import type { Interface } from "node:readline";
+import { ReadStream } from "node:tty";
+import type { CommandDeps } from "../output/command-deps.ts";
 import { completeLine } from "./complete-line.ts";
+import { HISTORY_LINES_MAX } from "./history-file.ts";
+import type { HistoryFile } from "./history-file.ts";
 import type { LineSource } from "./run-lines.ts";
-import type { ShellStreams } from "./run-command.ts";
+import type { User } from "./shell-context.ts";
 import type { ShellSession } from "./shell-session.ts";
 
-export class Terminal implements LineSource {
+type Streams = Pick<CommandDeps, "stdin" | "stdout">;
+
+/** Returns the user of a single command; undefined when nobody could answer a question. */
+export function userOfOneCommand({ stdin, stderr }: CommandDeps): User | undefined {
+  if (stdin.isTTY !== true || stderr.isTTY !== true) return undefined;
+  return {
+    confirm: async (question) => {
+      const input = createInterface({ input: stdin, output: stderr });
+      const answer = await new Promise<string | null>((resolve) => {
+        input.once("close", () => resolve(null)).question(`${question} [y/N] `, resolve);
+      });
+      input.close();
+      if (answer === null) stderr.write("\n");
+      return isYes(answer);
+    },
+    lend: (work) => work(),
+  };
+}
+
+export class Terminal implements LineSource, User {
   readonly #session: ShellSession;
-  readonly #output: ShellStreams["stdout"];
+  readonly #streams: Streams;
+  readonly #history: HistoryFile;
   readonly #input: Interface;
   /** Lines that were typed or pasted while a command ran. */
   readonly #lines: string[] = [];
@@ -21,16 +45,18 @@ export class Terminal implements LineSource {
   #waiting: ((line: string | null) => void) | undefined;
   #isQuestion = false;
 
-  constructor({ stdin, stdout }: Pick<ShellStreams, "stdin" | "stdout">, session: ShellSession) {
+  constructor({ stdin, stdout }: Streams, session: ShellSession, history: HistoryFile) {
     this.#session = session;
-    this.#output = stdout;
+    this.#streams = { stdin, stdout };
+    this.#history = history;
     this.#input = createInterface({
       input: stdin,
       output: stdout,
       terminal: true,
+      history: history.read().reverse(),
+      historySize: HISTORY_LINES_MAX,
       completer: (line, callback) => {
-        const client = session.state === "connected" ? session.client : null;
-        completeLine(client, line).then((result) => {
+        completeLine(session, line).then((result) => {
           callback(null, result);
         }, callback);
       },
@@ -38,6 +64,9 @@ export class Terminal implements LineSource {
     this.#input.on("line", (line) => {
       if (this.#waiting === undefined) this.#lines.push(line);
       else this.#answer(line);
+    });
+    this.#input.on("history", (lines) => {
+      if (this.#isQuestion && this.#input.line.trim() !== "") lines.shift();
     });
     this.#input.on("close", () => {
       this.#isClosed = true;
@@ -50,19 +79,33 @@ export class Terminal implements LineSource {
   }
 
   async next(): Promise<IteratorResult<string, undefined>> {
-    const { servers, state, history } = this.#session;
-    const line = await this.#ask(`[${servers} (${state}) ${history.length}] `);
-    return line === null ? { done: true, value: undefined } : { value: line };
+    const { servers, state, history, currentPath } = this.#session;
+    const place = currentPath === null || currentPath === "/" ? "" : ` ${currentPath}`;
+    const line = await this.#ask(`[${servers} (${state}) ${history.length}${place}] `);
+    if (line === null) return { done: true, value: undefined };
+    this.#history.add(line);
+    return { value: line };
   }
 
-  /** Asks a question; returns whether the answer is yes. */
   async confirm(question: string): Promise<boolean> {
     // Drops the lines that were typed before the question, because they do not answer it.
     this.#lines.length = 0;
     this.#isQuestion = true;
     const answer = await this.#ask(`${question} [y/N] `);
     this.#isQuestion = false;
-    return /^\s*y(?:es)?\s*$/iu.test(answer ?? "");
+    return isYes(answer);
+  }
+
+  async lend<Result>(work: () => Promise<Result>): Promise<Result> {
+    const { stdin } = this.#streams;
+    this.#input.pause();
+    if (stdin instanceof ReadStream) stdin.setRawMode(false);
+    try {
+      return await work();
+    } finally {
+      if (stdin instanceof ReadStream) stdin.setRawMode(true);
+      if (!this.#isClosed) this.#input.resume();
+    }
   }
 
   close(): void {
@@ -87,6 +130,10 @@ export class Terminal implements LineSource {
   }
 
   #interrupt(): void {
+    if (this.#session.stopCommand !== undefined) {
+      this.#session.stopCommand();
+      return;
+    }
     if (this.#waiting === undefined) {
       // Closes the session, so that the command cannot continue without the user noticing.
       this.#session.isOver = true;
@@ -97,11 +144,15 @@ export class Terminal implements LineSource {
     this.#input.write(null, { ctrl: true, name: "e" });
     this.#input.write(null, { ctrl: true, name: "u" });
     if (this.#isQuestion) {
-      this.#output.write("\n");
+      this.#streams.stdout.write("\n");
       this.#answer(null);
     } else if (isEmpty) {
-      this.#output.write("\nCtrl-D or 'quit' leaves\n");
+      this.#streams.stdout.write("\nCtrl-D or 'quit' leaves\n");
       this.#input.prompt();
     }
   }
+}
+
+function isYes(answer: string | null): boolean {
+  return /^\s*y(?:es)?\s*$/iu.test(answer ?? "");
 }

@@ -37,10 +37,10 @@ async function* walkBelow(
  * Returns the paths of a node's children in the server's order; none when the node was deleted
  * meanwhile.
  */
-export async function childPaths(
+async function childPaths(
   client: EnsembleClient,
   parent: string,
-  options: ReadOptions = {},
+  options: ReadOptions,
 ): Promise<string[]> {
   try {
     const { children } = await client.getChildren(parent, options);

@@ -5,7 +5,6 @@ import type { ShellCommand } from "./shell-command.ts";
 
 export const addWatch: ShellCommand = {
   name: "addWatch",
-  summary: "watch a node and everything below it, until the watch is removed",
   flags: [
     {
       name: "-m",
@@ -14,14 +13,16 @@ export const addWatch: ShellCommand = {
     },
   ],
   words: ["path"],
-  run: async ({ client, printEvent, remark, isSingle }, args) => {
+  run: async ({ client, session, show, printEvent, remark, isSingle }, args) => {
     const mode = (args.flags.get("-m") ?? "PERSISTENT_RECURSIVE").toUpperCase();
     if (mode !== "PERSISTENT" && mode !== "PERSISTENT_RECURSIVE") {
       throw wrongUse(addWatch, `'${mode}' is not a mode`);
     }
     const recursive = mode === "PERSISTENT_RECURSIVE";
-    await client.addWatch(wordAt(args, 0), printEvent, { recursive });
-    if (isSingle) remark("The watch ends now, with this command's session");
+    const path = session.resolve(wordAt(args, 0));
+    await client.addWatch(path, printEvent, { recursive });
+    show({ path, recursive });
+    if (isSingle) remark("The watch ends now, with this command's session; 'watch' keeps running");
   },
 };
 
@@ -35,7 +36,6 @@ const kinds: readonly (readonly [flag: string, kind: RemovableWatches])[] = [
 
 export const removewatches: ShellCommand = {
   name: "removewatches",
-  summary: "remove this session's watches on a node",
   flags: [
     { name: "-c", text: "watches on children" },
     { name: "-d", text: "watches on data" },
@@ -45,8 +45,10 @@ export const removewatches: ShellCommand = {
     { name: "-l", text: "for compatibility with zkCli; the shell always waits for a server" },
   ],
   words: ["path"],
-  run: async ({ client }, args) => {
+  run: async ({ client, session, show }, args) => {
     const [, kind = "any"] = kinds.find(([flag]) => args.flags.has(flag)) ?? [];
-    await client.removeWatches(wordAt(args, 0), kind);
+    const path = session.resolve(wordAt(args, 0));
+    await client.removeWatches(path, kind);
+    show({ path, kind });
   },
 };

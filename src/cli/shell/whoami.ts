@@ -3,9 +3,10 @@ import type { ShellCommand } from "./shell-command.ts";
 
 export const whoami: ShellCommand = {
   name: "whoami",
-  summary: "print the identities of this session",
-  run: async ({ client, print }) => {
-    print("Auth scheme: User");
-    for (const { scheme, user } of await client.whoAmI()) print(`${scheme}: ${user}`);
+  run: async ({ client, show }) => {
+    show({ identities: await client.whoAmI() }, ({ identities }) => [
+      "Auth scheme: User",
+      ...identities.map(({ scheme, user }) => `${scheme}: ${user}`),
+    ]);
   },
 };

@@ -3,7 +3,9 @@
  * shell`. Only options before the command belong to the shell.
  */
 import { ACCESS_OPTIONS_WITH_VALUE } from "../access/access-options.ts";
-import { ShellError } from "./shell-error.ts";
+
+/** A hidden option that stands for `-server`: the caller expects zkCli and its exit codes. */
+export const ZKCLI_OPTION = "--zkcli";
 
 /** Options of `ensemble shell` whose value is the next word. */
 const withValue = [
@@ -12,6 +14,7 @@ const withValue = [
   "-t",
   "--timeout",
   "--session-timeout",
+  "--color",
   ...ACCESS_OPTIONS_WITH_VALUE,
 ];
 
@@ -21,7 +24,7 @@ export function respellOptions(words: readonly string[]): string[] {
   if (first?.startsWith("-") !== true) return [...words];
   switch (first) {
     case "-server":
-      return [...withNext("--server", value), ...respellOptions(rest)];
+      return [ZKCLI_OPTION, ...withNext("--server", value), ...respellOptions(rest)];
     case "-timeout":
       // In zkCli this is both the session timeout and the time limit for connecting.
       return [
@@ -32,10 +35,8 @@ export function respellOptions(words: readonly string[]): string[] {
     case "-waitforconnection":
       // This shell always waits for a connection.
       return respellOptions(words.slice(1));
-    case "-client-configuration": {
-      const problem = "-client-configuration is not read: --help has the options for TLS and SASL";
-      throw new ShellError("usage", `Cannot run shell: ${problem}`);
-    }
+    case "-client-configuration":
+      return [...withNext("--client-configuration", value), ...respellOptions(rest)];
     default: {
       const count = withValue.includes(first) ? 2 : 1;
       return [...words.slice(0, count), ...respellOptions(words.slice(count))];

@@ -1,32 +1,33 @@
 /** Tests of `ensemble shell` with a command as its arguments, while no server runs. */
-import { PassThrough } from "node:stream";
-import { text } from "node:stream/consumers";
-import { Command } from "commander";
 import { expect, test } from "vitest";
-import { registerShell } from "../../../src/cli/index.ts";
+import { ShellRun } from "./support/run-shell.ts";
 
-/** Runs the shell and returns what it prints. Rejects if the shell does. */
-async function runShell(...words: string[]): Promise<string> {
-  const program = new Command("ensemble").version("1.2.3");
-  const [stdin, stdout, stderr] = [new PassThrough(), new PassThrough(), new PassThrough()];
-  registerShell(program, { stdin, stdout, stderr, env: {} });
-  const flags = ["--server", "127.0.0.1:1", "--timeout", "1"];
-  await program.parseAsync(["shell", ...flags, ...words], { from: "user" });
-  stdout.end();
-  return text(stdout);
+function runShell(...words: string[]): Promise<ShellRun> {
+  return new ShellRun(["shell", "--server", "127.0.0.1:1", "--timeout", "1", ...words]).done;
 }
 
 test.each([
   [["lss", "/"], "Cannot run 'lss': there is no such command; did you mean 'ls'?"],
-  [["ls"], "Cannot run ls: path is missing; usage: ls [-s] [-w] [-R] path"],
+  [["stat"], "Cannot run stat: path is missing; usage: stat [-w] path"],
+  [["deleteall", "/a", "--dryrun"], "unknown flag --dryrun"],
+  [["watch", "/a", "echo"], "'echo' is unexpected: put '--' before a command"],
 ])(
   "the shell reports the mistake in <%j> before it connects to a server",
   async (words, message) => {
-    await expect(runShell(...words)).rejects.toThrow(message);
+    const told = expect.stringContaining(message);
+    expect(await runShell(...words)).toMatchObject({ told, exitCode: 2 });
   },
 );
 
 test("the shell prints help and its version without a server", async () => {
-  expect(await runShell("help", "sync")).toMatch(/^sync path\n/u);
-  expect(await runShell("version")).toBe("Ensemble CLI version: 1.2.3\n");
+  expect((await runShell("help", "sync")).lines[0]).toBe("sync path");
+  expect((await runShell("version")).lines).toEqual(["Ensemble CLI version: 1.2.3"]);
+  expect((await runShell("version", "--json")).json).toEqual([{ version: "1.2.3" }]);
+});
+
+test("a mistake is also a line of JSON, and has exit code 1 after -server", async () => {
+  const error = { code: "usage", message: expect.stringContaining("'lss'"), exitCode: 2 };
+  expect((await runShell("--json", "lss")).json).toEqual([{ error }]);
+  const old = await runShell("-server", "127.0.0.1:1", "--json", "lss");
+  expect([old.exitCode, old.json]).toEqual([1, [{ error: { ...error, exitCode: 1 } }]]);
 });

@@ -98,23 +98,27 @@ describe("runCommand()", () => {
 
   test("deleteall deletes the deepest nodes first, in batches", async () => {
     const shell = await bench();
-    const found = [statBytes(), children("x", "y"), children("z"), children(), children()];
+    const found = [children("x", "y"), children("z"), children(), children()];
     const seen = await run(shell, "deleteall /a -b 3", ...found);
     const deleted = seen.filter(({ op }) => op === OpCode.multi).map(({ path }) => path);
     expect(deleted).toEqual(["/a/x/z /a/y /a/x", "/a"]);
   });
 
   test("deleteall of / needs a confirmation, and never deletes /zookeeper", async () => {
-    const all = [children("a", "zookeeper"), children(), children("config"), children()];
-    const found = [statBytes(), ...all];
+    const found = [children("a", "zookeeper"), children(), children("config"), children()];
     const shell = await bench();
-    await expect(run(shell, "deleteall /", ...found)).rejects.toThrow("it contains everything");
+    await expect(run(shell, "deleteall --yes /", ...found)).rejects.toThrow(
+      "it contains everything",
+    );
     await expect(run(shell, "deleteall /zookeeper")).rejects.toThrow("the servers need it");
     const asked: string[] = [];
     const terminal = await bench({
-      confirm: (question) => {
-        asked.push(question);
-        return Promise.resolve(asked.length > 1);
+      user: {
+        confirm: (question) => {
+          asked.push(question);
+          return Promise.resolve(asked.length > 1);
+        },
+        lend: (work) => work(),
       },
     });
     await expect(run(terminal, "deleteall /", ...found)).rejects.toThrow("it was not confirmed");
@@ -126,7 +130,7 @@ describe("runCommand()", () => {
   test("create names the first missing parent", async () => {
     const shell = await bench();
     const { noNode } = ErrorCode;
-    const answers = [noNode, statBytes(), statBytes(), noNode];
+    const answers = [noNode, statBytes(), noNode];
     const made = run(shell, "create /a/b/c x", ...answers);
     await expect(made).rejects.toThrow("Cannot create '/a/b/c': '/a/b' does not exist");
   });
@@ -163,31 +167,33 @@ describe("runCommand()", () => {
 describe("runLines()", () => {
   async function runScript(
     script: readonly string[],
-    options: RunOptions = {},
-  ): Promise<{ shell: Bench; end: unknown }> {
-    const shell = await bench({ isScript: true });
+    { isZkCli = false, ...options }: RunOptions & { isZkCli?: boolean } = {},
+  ): Promise<{ shell: Bench; end: number }> {
+    const shell = await bench({ isScript: true, isZkCli });
     const lines = Readable.from(script)[Symbol.asyncIterator]() as LineSource;
-    const end = await runLines(shell.context, lines, options).then(
-      () => undefined,
-      (error: unknown) => error,
-    );
-    return { shell, end };
+    return { shell, end: await runLines(shell.context, lines, options) };
   }
 
-  test("a script skips comments, continues after a failure, and exits like its last command", async () => {
+  test("a script skips comments, continues after a failure, and ends with its code", async () => {
     const { shell, end } = await runScript(["# comment", "bogus", "", "  ", "printwatches"]);
     expect(shell.printed).toEqual(["printwatches is on"]);
     expect(shell.told).toEqual([
       "Cannot run 'bogus': there is no such command; try 'help'",
       "1 of 2 commands failed",
     ]);
-    expect(end).toBeUndefined();
-    const failed = await runScript(["printwatches", "bogus", "quit", "printwatches"]);
-    expect(failed.end).toMatchObject({ message: "1 of 2 commands failed", exitCode: 1 });
-    expect(failed.shell.printed).toHaveLength(1);
+    expect(end).toBe(2);
+    const missingFile = "set /a --file /nowhere";
+    expect((await runScript(["bogus", missingFile, "pwd"])).end).toBe(1);
+    expect((await runScript([missingFile, "get /invalid/", "pwd"])).end).toBe(2);
     const stopped = await runScript(["bogus", "printwatches"], { stopOnError: true });
-    expect(stopped.end).toMatchObject({ message: "1 of 1 commands failed" });
-    expect(stopped.shell.printed).toEqual([]);
+    expect([stopped.end, stopped.shell.printed]).toEqual([2, []]);
+  });
+
+  test("after -server, a script ends with 1 if its last command failed, as in zkCli", async () => {
+    const isZkCli = true;
+    expect((await runScript(["bogus", "printwatches"], { isZkCli })).end).toBe(0);
+    const failed = await runScript(["printwatches", "bogus", "quit", "printwatches"], { isZkCli });
+    expect([failed.end, failed.shell.printed.length]).toEqual([1, 1]);
   });
 
   test("redo counts lines as zkCli does", async () => {

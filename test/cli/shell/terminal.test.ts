@@ -1,12 +1,18 @@
 /** Tests of the shell's features for people: terminal input, readable data, and zkCli's options. */
+import { readFileSync, statSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { PassThrough } from "node:stream";
 import { expect, test } from "vitest";
 import { formatHexDump } from "../../../src/cli/shell/format-hex-dump.ts";
 import { escapeForTerminal } from "../../../src/cli/output/terminal-text.ts";
+import { HistoryFile } from "../../../src/cli/shell/history-file.ts";
 import { Terminal } from "../../../src/cli/shell/terminal.ts";
 import { respellOptions } from "../../../src/cli/shell/zkcli-options.ts";
 import { reply } from "../../client/support/server-bytes.ts";
+import { temporaryFolder } from "../../support/temporary-folder.ts";
 import { bench, children } from "./support/shell-bench.ts";
+
+const noHistory = new HistoryFile({}, () => undefined);
 
 /** Types keys one by one, because the terminal would take several at once for pasted text. */
 function type(input: PassThrough, keys: string): void {
@@ -16,7 +22,7 @@ function type(input: PassThrough, keys: string): void {
 test("Tab completes commands, flags and paths", async () => {
   const { context, transport, timers } = await bench();
   const [stdin, stdout] = [new PassThrough(), new PassThrough()];
-  const terminal = new Terminal({ stdin, stdout }, context.session);
+  const terminal = new Terminal({ stdin, stdout }, context.session, noHistory);
   const line = terminal.next();
   for (const keys of ["lis\t", "/kaf\t"]) {
     type(stdin, keys);
@@ -35,7 +41,7 @@ test("Tab completes commands, flags and paths", async () => {
 test("Ctrl-C clears the typed line, and answers a question with no", async () => {
   const { context } = await bench();
   const [stdin, stdout] = [new PassThrough(), new PassThrough()];
-  const terminal = new Terminal({ stdin, stdout }, context.session);
+  const terminal = new Terminal({ stdin, stdout }, context.session, noHistory);
   const line = terminal.next();
   type(stdin, "deleteall /a\u0003ls /\r");
   expect(await line).toEqual({ value: "ls /" });
@@ -50,11 +56,60 @@ test("Ctrl-C clears the typed line, and answers a question with no", async () =>
 test("Ctrl-C while a command runs ends the session", async () => {
   const { context } = await bench();
   const [stdin, stdout] = [new PassThrough(), new PassThrough()];
-  const terminal = new Terminal({ stdin, stdout }, context.session);
+  const terminal = new Terminal({ stdin, stdout }, context.session, noHistory);
   type(stdin, "\u0003");
   await new Promise(setImmediate);
   expect(context.session).toMatchObject({ isOver: true, state: "closed" });
   terminal.close();
+});
+
+test("the history reaches the next shell, without credentials and answers", async () => {
+  const { context } = await bench();
+  const folder = temporaryFolder();
+  const open = () => {
+    const [stdin, stdout] = [new PassThrough(), new PassThrough()];
+    const history = new HistoryFile({ XDG_STATE_HOME: folder }, (line) => expect.fail(line));
+    return { stdin, terminal: new Terminal({ stdin, stdout }, context.session, history) };
+  };
+  const first = open();
+  for (const line of [
+    "ls /a",
+    " ls /hidden",
+    "addauth digest me:blue",
+    "adauth digest me:blue",
+    "setAcl /a digest:me:hash:r",
+    "create /a x auth:me:blue:r",
+    "set /db/password blue",
+    "set /db postgres://me:blue@db/x",
+    "get /db/password",
+  ]) {
+    type(first.stdin, `${line}\r`);
+    await first.terminal.next();
+  }
+  const answer = first.terminal.confirm("Sure?");
+  type(first.stdin, "y\r\u001b[A\r");
+  expect([await answer, await first.terminal.next()]).toEqual([
+    true,
+    { value: "get /db/password" },
+  ]);
+  first.terminal.close();
+  const file = join(folder, "ensemble", "history");
+  expect(readFileSync(file, "utf8")).toBe("ls /a\nget /db/password\nget /db/password\n");
+  expect(statSync(file).mode & 0o777).toBe(0o600);
+  const second = open();
+  type(second.stdin, "\u001b[A\r");
+  expect(await second.terminal.next()).toEqual({ value: "get /db/password" });
+  second.terminal.close();
+});
+
+test("a history that cannot be written is reported once", () => {
+  const home = join(temporaryFolder(), "file");
+  writeFileSync(home, "");
+  const told: string[] = [];
+  const history = new HistoryFile({ HOME: home }, (line) => told.push(line));
+  history.add("ls /");
+  history.add("ls /a");
+  expect(told).toEqual([expect.stringContaining("this shell keeps no history")]);
 });
 
 test("escapeForTerminal() keeps text and escapes all other bytes", () => {
@@ -77,7 +132,12 @@ test("formatHexDump() prints sixteen bytes per line", () => {
 test("respellOptions() translates zkCli's options, but only before the command", () => {
   const words = ["-server", "zk1", "-waitforconnection", "-r", "-timeout", "5", "ls", "-server"];
   const timeouts = ["--timeout", "5", "--session-timeout", "5"];
-  expect(respellOptions(words)).toEqual(["--server", "zk1", "-r", ...timeouts, "ls", "-server"]);
+  expect(respellOptions(words)).toEqual([
+    ...["--zkcli", "--server", "zk1", "-r"],
+    ...timeouts,
+    "ls",
+    "-server",
+  ]);
   expect(respellOptions(["-s", "-server", "ls"])).toEqual(["-s", "-server", "ls"]);
-  expect(() => respellOptions(["-client-configuration", "x"])).toThrow("TLS and SASL");
+  expect(respellOptions(["-client-configuration", "x"])).toEqual(["--client-configuration", "x"]);
 });

@@ -1,10 +1,10 @@
 /** Tests of parsing a typed line into a command's flags and words, and of access control lists. */
 import { describe, expect, test } from "vitest";
-import { formatAcl, parseAcl } from "../../../src/cli/shell/acl-text.ts";
+import { CommandError } from "../../../src/cli/output/command-error.ts";
+import { describeAcl, formatAcl, parseAcl } from "../../../src/cli/shell/acl-text.ts";
 import { parseArguments } from "../../../src/cli/shell/parse-arguments.ts";
 import type { ShellCommand } from "../../../src/cli/shell/shell-command.ts";
-import { ShellError } from "../../../src/cli/shell/shell-error.ts";
-import { splitLine } from "../../../src/cli/shell/split-line.ts";
+import { splitLine, splitTypedLine } from "../../../src/cli/shell/split-line.ts";
 
 // The expected words follow from the code of zkCli's `parseCommand`.
 describe("splitLine()", () => {
@@ -28,10 +28,18 @@ describe("splitLine()", () => {
   });
 });
 
+test.each([
+  [`set -v 1 /a {"a": [1, 2]} `, ["set", "-v", "1", "/a", `{"a": [1, 2]}`]],
+  [`create /a [1, 2]`, ["create", "/a", "[1, 2]"]],
+  [`create /a {"a":1} world:anyone:r`, ["create", "/a", `{"a":1}`, "world:anyone:r"]],
+  [`set /a 'not [1]'`, ["set", "/a", "not [1]"]],
+])("splitTypedLine() splits <%s>", (line, words) => {
+  expect(splitTypedLine(line)).toEqual(words);
+});
+
 describe("parseArguments()", () => {
   const command: ShellCommand = {
     name: "set",
-    summary: "",
     flags: [
       { name: "-s", text: "" },
       { name: "-b", text: "" },
@@ -49,7 +57,7 @@ describe("parseArguments()", () => {
   ): { flags: object; words: readonly string[]; told: string[] } {
     const told: string[] = [];
     const remark = (text: string): void => void told.push(text);
-    const tolerate = (mistake: ShellError): void => {
+    const tolerate = (mistake: CommandError): void => {
       if (!isScript) throw mistake;
       told.push(mistake.message);
     };
@@ -65,6 +73,8 @@ describe("parseArguments()", () => {
     [["-v=3", "/a", "-v", "4"], { "-v": "3" }, ["/a"]],
     [["-v", "-1", "/a"], { "-v": "-1" }, ["/a"]],
     [["-file", "x", "/a"], { "-file": "x" }, ["/a"]],
+    [["/a", "--json"], { "--json": "" }, ["/a"]],
+    [["/a", "-----BEGIN"], {}, ["/a", "-----BEGIN"]],
     [["/a", "-"], {}, ["/a", "-"]],
     [["/a", "-5"], {}, ["/a", "-5"]],
     [["-s", "--", "/a", "-s"], { "-s": "" }, ["/a", "-s"]],
@@ -82,7 +92,7 @@ describe("parseArguments()", () => {
   ])("refuses %j and shows the usage", (words, problem) => {
     const usage = "set [-s] [-b] [-v version] [-file path] path [data]";
     expect(() => parse(words)).toThrow(
-      new ShellError("usage", `Cannot run set: ${problem}; usage: ${usage}`),
+      new CommandError("usage", `Cannot run set: ${problem}; usage: ${usage}`),
     );
   });
 
@@ -100,7 +110,7 @@ describe("parseArguments()", () => {
 });
 
 describe("access control lists", () => {
-  const refuse = (mistake: ShellError): never => {
+  const refuse = (mistake: CommandError): never => {
     throw mistake;
   };
 
@@ -125,7 +135,7 @@ describe("access control lists", () => {
   });
 
   test("formatAcl() prints as zkCli does", () => {
-    expect(formatAcl(parseAcl("world:anyone:rdca,ip:10.0.0.1:w", refuse))).toEqual([
+    expect(formatAcl(describeAcl(parseAcl("world:anyone:rdca,ip:10.0.0.1:w", refuse)))).toEqual([
       "'world,'anyone",
       ": cdra",
       "'ip,'10.0.0.1",

@@ -1,8 +1,7 @@
 /** Runs a shell over a fake connection, for tests. */
 import { Writable } from "node:stream";
-import { createContext, runCommand } from "../../../../src/cli/shell/run-command.ts";
-import type { ContextOptions } from "../../../../src/cli/shell/run-command.ts";
-import type { ShellContext } from "../../../../src/cli/shell/shell-command.ts";
+import { runCommand } from "../../../../src/cli/shell/run-command.ts";
+import type { Shell } from "../../../../src/cli/shell/run-command.ts";
 import { ShellSession } from "../../../../src/cli/shell/shell-session.ts";
 import { EnsembleClient, fixedSession } from "../../../../src/client/index.ts";
 import {
@@ -14,11 +13,12 @@ import {
 } from "../../../../src/wire/index.ts";
 import { FakeTimers } from "../../../client/support/fake-timers.ts";
 import { FakeTransport } from "../../../client/support/fake-transport.ts";
+import { commandDeps } from "./command-deps.ts";
 import { int, reply, statBytes, text } from "../../../client/support/server-bytes.ts";
 
 /** A shell for which the test plays the servers. */
 export interface Bench {
-  readonly context: ShellContext;
+  readonly context: Shell;
   /** The lines on standard output. `told` has those on standard error. */
   readonly printed: string[];
   readonly told: string[];
@@ -27,7 +27,7 @@ export interface Bench {
 }
 
 /** Opens a shell on a connection that the test answers. */
-export async function bench(options: Partial<ContextOptions> = {}): Promise<Bench> {
+export async function bench(options: Partial<Shell> = {}): Promise<Bench> {
   const timers = new FakeTimers();
   const transport = new FakeTransport();
   const session = new ShellSession(async (servers) => {
@@ -40,7 +40,11 @@ export async function bench(options: Partial<ContextOptions> = {}): Promise<Benc
   await session.connect("zk1");
   const [printed, told]: [string[], string[]] = [[], []];
   const streams = { stdout: intoLines(printed), stderr: intoLines(told) };
-  const context = createContext(session, streams, { version: "1.2.3", ...options });
+  const context: Shell = {
+    ...{ session, deps: commandDeps(streams), flags: {}, version: "1.2.3", user: undefined },
+    ...{ isScript: false, isSingle: false, isZkCli: false },
+    ...options,
+  };
   return { context, printed, told, transport, timers };
 }
 

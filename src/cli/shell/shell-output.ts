@@ -1,0 +1,44 @@
+/** The output of one command of the shell. Text from nodes is escaped on terminals. */
+import type { WatchEvent } from "../../client/index.ts";
+import type { Screen } from "../output/command-deps.ts";
+import { Output } from "../output/output.ts";
+import type { OutputFlags } from "../output/output.ts";
+import { escapeForTerminal } from "../output/terminal-text.ts";
+import { formatEvent } from "./format-event.ts";
+import type { ShellContext, ShellSetting } from "./shell-context.ts";
+
+export type ShellOutput = Pick<
+  ShellContext,
+  "isJson" | "show" | "printData" | "remark" | "progress" | "printEvent"
+>;
+
+export function createOutput({ session, deps }: ShellSetting, flags: OutputFlags): ShellOutput {
+  const { stdout, stderr } = deps;
+  const output = new Output(flags, deps);
+  const show: ShellOutput["show"] = (result, toText = () => []) => {
+    output.result(result, (_, paint) =>
+      toText(result).map((line) =>
+        typeof line === "string" ? textFor(stdout, line) : paint(line[0], textFor(stdout, line[1])),
+      ),
+    );
+  };
+  return {
+    isJson: output.isJson,
+    progress: output.progress,
+    show,
+    printData: (data) => {
+      if (!output.isJson) stdout.write(stdout.isTTY === true ? escapeForTerminal(data) : data);
+    },
+    remark: (line) => output.remark(textFor(stderr, line)),
+    printEvent: (event: WatchEvent) => {
+      // When the user ends the session, the end of its watches is no news.
+      const isNews = event.type !== "watchLost" || session.isLost;
+      if (!session.printsWatches || !isNews) return;
+      show({ event: event.type, path: event.path }, () => formatEvent(event));
+    },
+  };
+}
+
+function textFor(screen: Screen, text: string): string {
+  return screen.isTTY === true ? escapeForTerminal(Buffer.from(text)) : text;
+}

@@ -1,0 +1,18 @@
+/** The parts of a process that the shell needs, for tests. */
+import { PassThrough } from "node:stream";
+import type { CommandDeps } from "../../../../src/cli/index.ts";
+import { systemClock } from "../../../../src/main/system-clock.ts";
+
+/** Returns dependencies without a terminal, an environment or signals, unless they are given. */
+export function commandDeps(given: Partial<CommandDeps> = {}): CommandDeps {
+  return {
+    stdin: new PassThrough(),
+    stdout: new PassThrough(),
+    stderr: new PassThrough(),
+    env: {},
+    clock: systemClock,
+    onStopSignal: () => undefined,
+    setExitCode: () => undefined,
+    ...given,
+  };
+}

@@ -1,0 +1,54 @@
+/** The shell's commands on an Ensemble server, and `mv` while another client writes. */
+import { expect, onTestFinished, test } from "vitest";
+import { runCommand } from "../../src/cli/shell/run-command.ts";
+import { ShellSession } from "../../src/cli/shell/shell-session.ts";
+import { EnsembleClient, connect } from "../../src/client/index.ts";
+import { commandDeps } from "../cli/shell/support/command-deps.ts";
+import { testShellOn } from "../cli/shell/support/shell-stories.ts";
+import { startLeader } from "./support/in-process-server.ts";
+
+async function startServer(): Promise<string> {
+  return `127.0.0.1:${await startLeader("admin.enableServer=false")}`;
+}
+
+testShellOn(startServer);
+
+/** A client that lets another one write just before each transaction that deletes. */
+class OvertakenClient extends EnsembleClient {
+  overtake: () => Promise<unknown> = () => Promise.resolve();
+
+  override async multi(...[ops, options]: Parameters<EnsembleClient["multi"]>) {
+    if (ops.some(({ type }) => type === "delete")) await this.overtake();
+    return super.multi(ops, options);
+  }
+}
+
+test("mv changes nothing if another client writes at the last moment", async () => {
+  const address = await startServer();
+  const [other, client] = [await connect(address), new OvertakenClient(address)];
+  for (const each of [other, client]) onTestFinished(() => each.close());
+  const session = new ShellSession(() => Promise.resolve(client));
+  await session.connect();
+  const modes = { isScript: false, isSingle: true, isZkCli: false };
+  const shell = { ...modes, session, deps: commandDeps(), flags: {}, version: "", user: undefined };
+  const writes: Record<string, (leaf: string) => Promise<string>> = {
+    "/set": async (leaf) => other.setData(leaf, "new").then(() => leaf),
+    "/child": (leaf) => other.create(`${leaf}/child`, "new"),
+    "/again": async (leaf) => {
+      for (const name of (await other.getChildren(leaf)).children) {
+        await other.delete(`${leaf}/${name}`);
+      }
+      await other.delete(leaf);
+      return other.create(leaf, "new");
+    },
+  };
+  for (const [root, write] of Object.entries(writes)) {
+    await other.create(`${root}/leaf`, "old", { parents: "persistent" });
+    let written = "";
+    client.overtake = async () => (written = await write(`${root}/leaf`));
+    const conflict = `somebody else has changed '${root}/leaf' meanwhile; nothing was moved`;
+    await expect(runCommand(shell, ["mv", root, "/moved"])).rejects.toThrow(conflict);
+    expect(String((await other.getData(written)).data)).toBe("new");
+    expect([await other.exists("/moved"), await client.getEphemerals()]).toEqual([null, []]);
+  }
+});
