@@ -38,7 +38,10 @@ export function createMetricsService(parts: ServerParts): MetricsService {
   const { config, storage, processor, logger } = parts;
   const { syncMs, snapshotMs } = storage.stats;
   const gauges = (): ServerGauges => readGauges(parts);
-  const sources = { counters: processor.metrics, syncMs, snapshotMs, gauges };
+  const folders = new Map([["data", config.dataDir]]);
+  if (config.dataLogDir !== config.dataDir) folders.set("log", config.dataLogDir);
+  const disk = { folders, recount: () => storage.recountQuarantines() };
+  const sources = { counters: processor.metrics, syncMs, snapshotMs, gauges, disk };
   return new MetricsService(config.metrics, sources, logger, parts.tls);
 }
 
@@ -70,6 +73,7 @@ function readGauges(parts: ServerParts): ServerGauges {
     dataBytes: tree.approximateDataBytes,
     globalSessions: tree.globalSessions.size,
     localSessions: processor.localSessionCount,
+    isStandalone: !config.replicated,
     quorumSize:
       config.replicated && !processor.isReadOnly
         ? members.filter(({ role }) => role === "participant").length

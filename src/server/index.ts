@@ -4,6 +4,7 @@ export { checkSurroundings } from "./check-surroundings.ts";
 export type { HostAnswer } from "./admin/index.ts";
 export { probePort, readHost, resolveHost } from "./host/index.ts";
 export type { FolderReport, HostReport, PeerReport } from "./host/index.ts";
+export { describeMetrics } from "./metrics/index.ts";
 export { startServer } from "./start-server.ts";
 export { Credentials, dialTls } from "./tls/index.ts";
 export { TreeServer } from "./tree-server.ts";

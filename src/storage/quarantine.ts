@@ -60,9 +60,14 @@ export class Quarantine {
     return this.#count;
   }
 
+  /** Updates `count` from the disk. */
+  async recount(): Promise<void> {
+    this.#count = (await this.#numbers()).size;
+  }
+
   /** Continues a quarantine that the previous process did not finish. */
   async resume(): Promise<void> {
-    this.#count = (await this.#numbers()).size;
+    await this.recount();
     const mark = await this.#home.readText(MARK_NAME, MARK_BYTES_MAX);
     if (mark === null) return;
     this.#isMarked = true;

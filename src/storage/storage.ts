@@ -121,6 +121,11 @@ export class Storage {
     return this.#quarantine.count;
   }
 
+  /** Updates `quarantineCount`, because people remove such folders while the server runs. */
+  async recountQuarantines(): Promise<void> {
+    if (this.#quarantine.count > 0) await this.#quarantine.recount();
+  }
+
   /** The number of logs and snapshots by the id of their key; empty without a key file. */
   get filesByKey(): ReadonlyMap<string, number> {
     return this.#folders.keyRing?.fileCounts ?? new Map();

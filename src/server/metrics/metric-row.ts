@@ -4,13 +4,15 @@
  * of the server.
  */
 import type { Summary } from "../../observe/index.ts";
-import type { ServerGauges } from "./server-gauges.ts";
+import type { MachineGauges, ServerGauges } from "./server-gauges.ts";
 import type { ServerMetrics } from "./server-metrics.ts";
 
 /** The measurements of a server at one moment. */
 export interface Reading {
   readonly counters: ServerMetrics;
   readonly gauges: ServerGauges;
+  /** Only the Prometheus provider reads these. */
+  readonly machine?: MachineGauges | undefined;
   readonly syncMs: Summary;
   readonly snapshotMs: Summary;
 }

@@ -14,6 +14,7 @@ import { counter, detailed, gauge, summary } from "./metric-row.ts";
 import type { QuotaGauge } from "./quota-gauges.ts";
 import type { HistogramRow, LabelledRow, MetricRow, Reading } from "./metric-row.ts";
 import { accountRows } from "./account-metric-rows.ts";
+import { machineRows } from "./machine-metric-rows.ts";
 import { safetyRows } from "./safety-metric-rows.ts";
 import { tlsRows } from "./tls-metric-rows.ts";
 
@@ -246,6 +247,9 @@ const ownRows: readonly MetricRow[] = [
   requestErrors,
   peerOddities,
   syncDurations,
+  gauge("ensemble_standalone", "1 for a standalone server, which needs no leader", (at) =>
+    Number(at.gauges.isStandalone),
+  ),
   gauge(
     "ensemble_quorum_port_missing",
     "1 while the server cannot have its quorum port, and so does not stand for election",
@@ -309,6 +313,7 @@ export const METRIC_ROWS: readonly MetricRow[] = [
   ...quotaRows,
   ...quorumRows,
   ...ownRows,
+  ...machineRows,
   ...accountRows,
   ...safetyRows,
   ...tlsRows,

@@ -7,6 +7,7 @@
 import type { Logger, Summary } from "../../observe/index.ts";
 import type { MetricsConfig } from "../../config/index.ts";
 import type { ServerTls } from "../tls/index.ts";
+import type { MachineProbe } from "./machine-probe.ts";
 import { formatMetricPairs } from "./metric-pairs.ts";
 import type { MetricPair } from "./metric-pairs.ts";
 import type { Reading } from "./metric-row.ts";
@@ -23,6 +24,7 @@ export class MetricsService {
   readonly #logger: Logger;
   readonly #tls: ServerTls;
   #endpoints: readonly MetricsEndpoint[] = [];
+  #machine: MachineProbe | undefined;
   /** The reading for the current scrape, taken once for all rows. */
   #reading: Reading;
   #rotation: NodeJS.Timeout | undefined;
@@ -85,7 +87,11 @@ export class MetricsService {
     const { createRegistry } = await import("./metrics-registry.ts");
     const { host, port, httpsPort, exportRuntime } = this.#config;
     const registry = createRegistry(METRIC_ROWS, () => this.#reading, exportRuntime);
-    const scrape = (): Promise<string> => {
+    const { MachineProbe } = await import("./machine-probe.ts");
+    const machine = new MachineProbe(this.#sources.disk, this.#logger);
+    this.#machine = machine;
+    const scrape = async (): Promise<string> => {
+      await machine.refresh();
       this.#reading = this.#read();
       return registry.metrics();
     };
@@ -97,7 +103,7 @@ export class MetricsService {
   }
 
   #read(): Reading {
-    return { ...this.#sources, gauges: this.#sources.gauges() };
+    return { ...this.#sources, gauges: this.#sources.gauges(), machine: this.#machine?.last };
   }
 
   #rotate(): void {

@@ -45,6 +45,8 @@ export interface ServerGauges {
   readonly dataBytes: number;
   readonly globalSessions: number;
   readonly localSessions: number;
+  /** Whether the configuration has no other servers, so that there is no election. */
+  readonly isStandalone: boolean;
   /** Number of voters; null for a standalone server, and in read-only mode. */
   readonly quorumSize: number | null;
   /** Observers that learn from this server and are in sync; null if this server cannot have any. */
@@ -75,8 +77,27 @@ export interface ServerGauges {
   readonly logPendingBytes: number;
 }
 
+/** One reading of what the machine offers the server. */
+export interface MachineGauges {
+  readonly disks: readonly {
+    readonly folder: string;
+    readonly freeBytes: number;
+    readonly sizeBytes: number;
+  }[];
+  readonly memoryLimitBytes: number;
+}
+
+/** The sources of metrics that must ask a disk. */
+export interface DiskSources {
+  /** The paths of the server's folders, by the value of the label `folder`. */
+  readonly folders: ReadonlyMap<string, string>;
+  /** Updates `quarantineCount`, which falls when somebody removes a folder. */
+  recount(): Promise<void>;
+}
+
 /** The sources of all metrics. */
 export interface MetricSources {
+  readonly disk: DiskSources;
   readonly counters: ServerMetrics;
   /** Durations of log writes with their syncs, and of snapshots, in ms. */
   readonly syncMs: Summary;

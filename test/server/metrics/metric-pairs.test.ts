@@ -31,6 +31,7 @@ function reading(gauges: Partial<Reading["gauges"]> = {}): Reading {
       dataBytes: 0,
       globalSessions: 0,
       localSessions: 0,
+      isStandalone: true,
       quorumSize: null,
       syncedObservers: 0,
       leader: null,
