@@ -10,13 +10,14 @@ const LAYERS = {
   zab: ["base", "observe", "wire"],
   files: ["base"],
   sasl: [],
+  monitoring: [],
   kerberos: ["base", "sasl"],
   config: ["base", "wire"],
   storage: ["base", "observe", "wire", "files"],
   client: ["base", "observe", "wire", "sasl", "kerberos"],
   server: ["base", "observe", "wire", "tree", "zab", "config", "storage", "sasl", "kerberos"],
   backup: ["base", "observe", "wire", "tree", "files", "storage", "client"],
-  operator: ["base", "observe", "wire", "files", "config", "client", "backup"],
+  operator: ["base", "observe", "wire", "files", "config", "client", "backup", "monitoring"],
   recipes: ["base", "observe", "wire", "client"],
   mirror: ["base", "client", "recipes", "backup"],
   watchdog: ["base"],
@@ -28,7 +29,7 @@ const LAYERS = {
 
 /** Files that are synchronous functions of their input: no Node modules, no packages. */
 const PURE =
-  "^src/((base|observe|wire|tree|zab|config/keys)/|client/session[.]ts|storage/[^/]*-format[.]ts|operator/(desired|plan)/)";
+  "^src/((base|observe|wire|tree|zab|monitoring|config/keys)/|client/session[.]ts|storage/[^/]*-format[.]ts|operator/(desired|plan)/)";
 
 /** Files that may touch sockets, files and processes. */
 const SHELL =

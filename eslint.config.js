@@ -11,7 +11,7 @@ const TABLES = [];
 
 /** The pure ring: synchronous state machines and codecs; time and randomness are arguments. */
 const PURE_RING = [
-  "src/{base,observe,wire,tree,zab}/**/*.ts",
+  "src/{base,observe,wire,tree,zab,monitoring}/**/*.ts",
   "src/config/keys/**/*.ts",
   "src/client/session.ts",
   "src/storage/*-format.ts",

@@ -18,6 +18,7 @@ const GENERATORS = [
   { program: "src/main/generate-charts.ts", folder: "charts", isAlone: false },
   { program: "src/main/generate-install.ts", folder: "manifests", isAlone: false },
   { program: "src/main/generate-docs.ts", folder: "docs", isAlone: false },
+  { program: "src/main/generate-monitoring.ts", folder: ".", isAlone: false },
 ];
 
 /** Whether a file is in only one of the folders, or differs between them. */

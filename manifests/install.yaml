@@ -705,7 +705,7 @@ spec:
                   default: {}
                 metrics:
                   type: object
-                  description: Objects for the Prometheus operator.
+                  description: Objects for Prometheus and Grafana.
                   properties:
                     serviceMonitor:
                       type: object
@@ -747,6 +747,39 @@ spec:
                           additionalProperties:
                             type: string
                             maxLength: 63
+                        runbookUrl:
+                          type: string
+                          description: >-
+                            Address of a copy of docs/runbooks, for the annotation runbook_url of
+                            alerts.
+                          minLength: 1
+                          maxLength: 253
+                          pattern: ^https?://[^ {}]+$
+                      default: {}
+                    dashboard:
+                      type: object
+                      description: A ConfigMap with a dashboard, for Grafana's sidecar.
+                      properties:
+                        enabled:
+                          type: boolean
+                          description: Whether to create it.
+                          default: false
+                        labels:
+                          type: object
+                          description: Labels besides grafana_dashboard, which is 1 unless set.
+                          default: {}
+                          maxProperties: 64
+                          additionalProperties:
+                            type: string
+                            maxLength: 63
+                        annotations:
+                          type: object
+                          description: Annotations, such as the one for a folder.
+                          default: {}
+                          maxProperties: 64
+                          additionalProperties:
+                            type: string
+                            maxLength: 4096
                       default: {}
                   default: {}
                 networkPolicy:
@@ -2126,9 +2159,10 @@ rules:
   resources: [ensembles/finalizers]
   verbs: [update]
 # The children that are always there: watched, and applied ("create" and "patch").
+# "delete" is for a dashboard that is no longer wanted.
 - apiGroups: [""]
   resources: [configmaps]
-  verbs: [get, list, watch, create, patch]
+  verbs: [get, list, watch, create, patch, delete]
 # "delete" is for one that makes smaller volumes than are wanted, which cannot be changed: it goes
 # without its pods, and the next one adopts them.
 - apiGroups: [apps]

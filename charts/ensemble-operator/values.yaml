@@ -61,3 +61,7 @@ metrics:
   service: true
   # A ServiceMonitor for it.
   serviceMonitor: false
+  # A PrometheusRule with the alert EnsembleOperatorFails.
+  rules: false
+  # Labels by which Prometheus selects these two.
+  labels: {}

@@ -13,6 +13,7 @@ export { ExitCode, exitCodeOfRequest, setUsageExitCode } from "./output/command-
 export type { CommandDeps } from "./output/command-deps.ts";
 export { registerRecover } from "./recover.ts";
 export { registerRestore } from "./restore.ts";
+export { registerRunbook } from "./runbook.ts";
 export { registerScripts } from "./scripts.ts";
 export type { ScriptDeps } from "./scripts/script-deps.ts";
 export type { ServeDeps } from "./serve.ts";

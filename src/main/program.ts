@@ -17,6 +17,7 @@ import {
   registerOperator,
   registerRecover,
   registerRestore,
+  registerRunbook,
   registerScripts,
   registerServer,
   registerShell,
@@ -98,6 +99,7 @@ function registerDataCommands(program: Command, deps: ProgramDeps): void {
   registerSubtree(program, deps);
   registerMirror(program, deps);
   registerDoctor(program, deps);
+  registerRunbook(program, deps);
   registerInspect(program, deps);
   registerBlame(program, deps);
   registerDecrypt(program, deps);

@@ -50,6 +50,7 @@ const RARE: ReadonlySet<string> = new Set([
   // may block the deletion of an owner.
   "update ensemble.dev/ensembles/finalizers",
   // No object of the ensemble becomes unnecessary here, except its disruption budget.
+  "delete /configmaps",
   "delete /services",
   "delete /serviceaccounts",
   "delete networking.k8s.io/networkpolicies",

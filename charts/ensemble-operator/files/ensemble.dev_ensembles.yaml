@@ -695,7 +695,7 @@ spec:
                   default: {}
                 metrics:
                   type: object
-                  description: Objects for the Prometheus operator.
+                  description: Objects for Prometheus and Grafana.
                   properties:
                     serviceMonitor:
                       type: object
@@ -737,6 +737,39 @@ spec:
                           additionalProperties:
                             type: string
                             maxLength: 63
+                        runbookUrl:
+                          type: string
+                          description: >-
+                            Address of a copy of docs/runbooks, for the annotation runbook_url of
+                            alerts.
+                          minLength: 1
+                          maxLength: 253
+                          pattern: ^https?://[^ {}]+$
+                      default: {}
+                    dashboard:
+                      type: object
+                      description: A ConfigMap with a dashboard, for Grafana's sidecar.
+                      properties:
+                        enabled:
+                          type: boolean
+                          description: Whether to create it.
+                          default: false
+                        labels:
+                          type: object
+                          description: Labels besides grafana_dashboard, which is 1 unless set.
+                          default: {}
+                          maxProperties: 64
+                          additionalProperties:
+                            type: string
+                            maxLength: 63
+                        annotations:
+                          type: object
+                          description: Annotations, such as the one for a folder.
+                          default: {}
+                          maxProperties: 64
+                          additionalProperties:
+                            type: string
+                            maxLength: 4096
                       default: {}
                   default: {}
                 networkPolicy:

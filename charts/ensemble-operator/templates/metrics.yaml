@@ -1,3 +1,4 @@
+{{- $selected := merge (include "operator.labels" . | fromYaml) (.Values.metrics.labels | default dict) }}
 {{- if .Values.metrics.service }}
 apiVersion: v1
 kind: Service
@@ -16,11 +17,22 @@ kind: ServiceMonitor
 metadata:
   name: {{ include "operator.name" . }}
   namespace: {{ .Release.Namespace }}
-  labels: {{- include "operator.labels" . | nindent 4 }}
+  labels: {{- toYaml $selected | nindent 4 }}
 spec:
   selector:
     matchLabels: {{- include "operator.selector" . | nindent 6 }}
   endpoints:
   - { port: http, path: /metrics }
 {{- end }}
+{{- end }}
+{{- if .Values.metrics.rules }}
+---
+apiVersion: monitoring.coreos.com/v1
+kind: PrometheusRule
+metadata:
+  name: {{ include "operator.name" . }}
+  namespace: {{ .Release.Namespace }}
+  labels: {{- toYaml $selected | nindent 4 }}
+{{- $own := printf "{namespace=%q,service=%q," .Release.Namespace (include "operator.name" .) }}
+spec: {{- .Files.Get "rules/operator.yaml" | replace "{controller=" (print $own "controller=") | nindent 2 }}
 {{- end }}

@@ -12,9 +12,10 @@
   resources: [ensembles/finalizers]
   verbs: [update]
 # The children that are always there: watched, and applied ("create" and "patch").
+# "delete" is for a dashboard that is no longer wanted.
 - apiGroups: [""]
   resources: [configmaps]
-  verbs: [get, list, watch, create, patch]
+  verbs: [get, list, watch, create, patch, delete]
 # "delete" is for one that makes smaller volumes than are wanted, which cannot be changed: it goes
 # without its pods, and the next one adopts them.
 - apiGroups: [apps]

@@ -78,7 +78,7 @@ export const SERVICE_SCHEMA: JsonSchema = group("How clients reach the members."
 });
 
 /** `spec.metrics` */
-export const METRICS_SCHEMA: JsonSchema = group("Objects for the Prometheus operator.", {
+export const METRICS_SCHEMA: JsonSchema = group("Objects for Prometheus and Grafana.", {
   serviceMonitor: group("A ServiceMonitor for the members.", {
     enabled: flag("Whether to create it.", false),
     labels: textMap("Labels by which Prometheus selects it.", LABEL_LENGTH_MAX),
@@ -87,6 +87,17 @@ export const METRICS_SCHEMA: JsonSchema = group("Objects for the Prometheus oper
   rules: group("A PrometheusRule with alerts.", {
     enabled: flag("Whether to create it.", false),
     labels: textMap("Labels by which Prometheus selects it.", LABEL_LENGTH_MAX),
+    runbookUrl: {
+      ...text("Address of a copy of docs/runbooks, for the annotation runbook_url of alerts."),
+      // Braces would begin a template in the annotation.
+      pattern: "^https?://[^ {}]+$",
+      "x-expected": "an address that begins with http:// or https://",
+    },
+  }),
+  dashboard: group("A ConfigMap with a dashboard, for Grafana's sidecar.", {
+    enabled: flag("Whether to create it.", false),
+    labels: textMap("Labels besides grafana_dashboard, which is 1 unless set.", LABEL_LENGTH_MAX),
+    annotations: textMap("Annotations, such as the one for a folder.", ANNOTATION_LENGTH_MAX),
   }),
 });
 

@@ -131,7 +131,8 @@ export interface ClientTlsRules {
 
 export interface MetricsSpec {
   readonly serviceMonitor: ServiceMonitorSpec;
-  readonly rules: MonitoringObjectSpec;
+  readonly rules: RulesSpec;
+  readonly dashboard: DashboardSpec;
 }
 
 export interface MonitoringObjectSpec {
@@ -141,6 +142,14 @@ export interface MonitoringObjectSpec {
 
 export interface ServiceMonitorSpec extends MonitoringObjectSpec {
   readonly intervalSeconds: number;
+}
+
+export interface RulesSpec extends MonitoringObjectSpec {
+  readonly runbookUrl?: string;
+}
+
+export interface DashboardSpec extends MonitoringObjectSpec {
+  readonly annotations: Readonly<Record<string, string>>;
 }
 
 export interface NetworkPolicySpec {

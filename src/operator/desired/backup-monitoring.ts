@@ -1,14 +1,14 @@
 /**
  * The Service of an archiver, and its objects for the Prometheus operator if the ensemble asks for
- * them. `docs/metrics.md` explains the metrics.
+ * them. `docs/monitoring.md` explains them.
  */
+import { buildRules, serviceScope } from "../../monitoring/index.ts";
 import type { ScheduleSpec } from "../api/backup-objects.ts";
 import type { Ensemble } from "../api/ensemble.ts";
 import { archiverName, metadataOf } from "./backup-children.ts";
 import type { BackupOwner } from "./backup-children.ts";
 import { BACKUP_PORT, backupLabels } from "./backup-pods.ts";
-import { MONITORING_API, toRule } from "./monitoring.ts";
-import type { Alert } from "./monitoring.ts";
+import { MONITORING_API } from "./monitoring.ts";
 
 /** Returns the Service by which Prometheus finds the archiver. */
 export function buildArchiverService(owner: BackupOwner<ScheduleSpec>): object {
@@ -50,7 +50,8 @@ export function buildArchiverMonitoring(
   };
   // What was stopped on purpose is no reason for an alarm.
   const isAlarming = rules.enabled && !owner.spec.suspended && !hibernated;
-  const alerts = alertsOf(owner).map(toRule);
+  const scope = serviceScope({ namespace: owner.namespace, name: owner.spec.ensemble }, name);
+  const alerts = buildRules("archiver", scope, rules.runbookUrl);
   return [
     build("ServiceMonitor", serviceMonitor, {
       selector: { matchLabels: backupLabels(name) },
@@ -63,30 +64,5 @@ export function buildArchiverMonitoring(
         groups: [{ name: `ensemble-backup-${owner.namespace}-${owner.name}`, rules: alerts }],
       },
     ),
-  ];
-}
-
-function alertsOf({ name, namespace }: BackupOwner<ScheduleSpec>): Alert[] {
-  const archiver = `{namespace="${namespace}",service="${archiverName(name)}"}`;
-  const who = `EnsembleBackupSchedule ${namespace}/${name}`;
-  return [
-    {
-      name: "EnsembleNotArchived",
-      expression: [
-        `ensemble_backup_following${archiver} == 0`,
-        `ensemble_backup_lag_seconds${archiver} > 60`,
-        `absent(ensemble_backup_following${archiver})`,
-      ].join(" or "),
-      minutes: 10,
-      severity: "critical",
-      summary: `${who} does not archive new transactions`,
-    },
-    {
-      name: "EnsembleArchiveNotVerified",
-      expression: `ensemble_backup_drill_age_seconds${archiver} > 8 * 86400`,
-      minutes: 10,
-      severity: "warning",
-      summary: `The archive of ${who} was not restored as a test for more than a week`,
-    },
   ];
 }

@@ -9,7 +9,7 @@ export {
 } from "./member-config.ts";
 export type { RecoveryOrder } from "./member-config.ts";
 export { memberIdOf } from "./member-names.ts";
-export { buildPrometheusRule, buildServiceMonitor } from "./monitoring.ts";
+export { buildDashboardMap, buildPrometheusRule, buildServiceMonitor } from "./monitoring.ts";
 export { buildNetworkPolicy } from "./network-policy.ts";
 export { buildPodDisruptionBudget } from "./pod-disruption-budget.ts";
 export { isLess } from "./quantity.ts";

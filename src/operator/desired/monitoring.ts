@@ -1,10 +1,12 @@
 /**
- * The objects for the Prometheus operator, if the spec asks for them: which endpoints to scrape,
- * and when to raise an alarm. `docs/metrics.md` explains the metrics.
+ * The objects for Prometheus and Grafana, if the spec asks for them: which endpoints to scrape, the
+ * alerts, and the dashboard. `docs/monitoring.md` explains them.
  */
+import { buildDashboard, buildRules, serviceScope } from "../../monitoring/index.ts";
+import type { Scope } from "../../monitoring/index.ts";
 import type { Ensemble } from "../api/ensemble.ts";
 import { buildChild, memberLabels, membersServiceName } from "./child.ts";
-import type { Owner, SpecObject } from "./child.ts";
+import type { KubeObject, Owner, SpecObject } from "./child.ts";
 
 /** Returns the ServiceMonitor; null if the spec does not ask for it. */
 export function buildServiceMonitor(owner: Owner): SpecObject | null {
@@ -29,121 +31,46 @@ export function buildServiceMonitor(owner: Owner): SpecObject | null {
 /** Returns the PrometheusRule; null if it is not requested, or the ensemble is hibernated. */
 export function buildPrometheusRule(owner: Owner): SpecObject | null {
   const { ensemble } = owner;
-  const { enabled, labels } = ensemble.spec.metrics.rules;
+  const { enabled, labels, runbookUrl } = ensemble.spec.metrics.rules;
   // Members that were stopped on purpose are no reason for an alarm.
   if (!enabled || ensemble.spec.hibernated) return null;
   const { name, namespace } = ensemble.metadata;
+  const rules = buildRules("member", scopeOf(ensemble), runbookUrl);
   return buildChild(owner, {
     apiVersion: MONITORING_API,
     kind: "PrometheusRule",
     name,
     labels,
-    content: {
-      spec: {
-        groups: [{ name: `ensemble-${namespace}-${name}`, rules: alertsOf(ensemble).map(toRule) }],
-      },
-    },
+    content: { spec: { groups: [{ name: `ensemble-${namespace}-${name}`, rules }] } },
   });
 }
 
 /** Group and version of the objects for the Prometheus operator. */
 export const MONITORING_API = "monitoring.coreos.com/v1";
 
-/** A condition that somebody should look at. */
-export interface Alert {
-  readonly name: string;
-  readonly expression: string;
-  /** Minutes for which the expression must hold. */
-  readonly minutes: number;
-  readonly severity: "warning" | "critical";
-  readonly summary: string;
+/** Returns the name of the ConfigMap with the dashboard. */
+export function dashboardName({ metadata }: Ensemble): string {
+  return `${metadata.name}-dashboard`;
 }
 
-function alertsOf(ensemble: Ensemble): Alert[] {
+/** Returns the ConfigMap that Grafana's sidecar loads; null if the spec does not ask for it. */
+export function buildDashboardMap(owner: Owner): KubeObject | null {
+  const { ensemble, uid } = owner;
+  const { enabled, labels, annotations } = ensemble.spec.metrics.dashboard;
+  if (!enabled) return null;
   const { name, namespace } = ensemble.metadata;
-  const members = `{namespace="${namespace}",service="${membersServiceName(ensemble)}"}`;
-  const who = `${namespace}/${name}`;
-  const critical = { severity: "critical", minutes: 1 } as const;
-  const warning = { severity: "warning", minutes: 10 } as const;
-  return [
-    {
-      ...critical,
-      name: "EnsembleHasNoLeader",
-      expression: `absent(leader_uptime${members})`,
-      summary: `${who} has no leader and serves nobody`,
-    },
-    {
-      ...critical,
-      name: "EnsembleDiskFull",
-      expression: `ensemble_disk_full${members} == 1`,
-      summary: `The disk of a member of ${who} is full`,
-    },
-    {
-      ...critical,
-      name: "EnsembleTreesDiffer",
-      expression: `increase(digest_mismatches_count${members}[1h]) > 0`,
-      minutes: 0,
-      summary: `A member of ${who} has other data than the leader`,
-    },
-    {
-      ...warning,
-      name: "EnsembleMemberDown",
-      expression: `up${members} == 0`,
-      summary: `A member of ${who} does not answer`,
-    },
-    {
-      ...warning,
-      name: "EnsembleFollowersNotInSync",
-      expression: `synced_followers${members} < quorum_size${members} - 1`,
-      summary: `Too few followers of ${who} are synchronised`,
-    },
-    {
-      ...warning,
-      name: "EnsembleDiskStalls",
-      expression: `max_over_time(ensemble_disk_stalled${members}[5m]) == 1`,
-      summary: `The disk of a member of ${who} stalls`,
-    },
-    {
-      ...warning,
-      name: "EnsembleHistoryDamaged",
-      expression: `ensemble_resyncing_after_damage${members} == 1`,
-      summary: `A member of ${who} has no vote, because its history was damaged`,
-    },
-    ...tlsAlerts(members, who),
-  ];
+  // The sidecar writes the entries of all ConfigMaps into one folder, so the name must be unique.
+  const file = `ensemble_${namespace}_${name}.json`;
+  return buildChild(owner, {
+    apiVersion: "v1",
+    kind: "ConfigMap",
+    name: dashboardName(ensemble),
+    labels: { grafana_dashboard: "1", ...labels },
+    annotations,
+    content: { data: { [file]: JSON.stringify(buildDashboard(scopeOf(ensemble), uid)) } },
+  });
 }
 
-function tlsAlerts(members: string, who: string): Alert[] {
-  const warning = { severity: "warning", minutes: 10 } as const;
-  return [
-    {
-      ...warning,
-      name: "EnsembleCertificateExpires",
-      expression: `ensemble_tls_cert_left_seconds${members} < 7 * 86400`,
-      summary: `A certificate of a member of ${who} expires within a week`,
-    },
-    {
-      ...warning,
-      name: "EnsembleCrlExpires",
-      expression: `ensemble_tls_crl_left_seconds${members} < 6 * 3600`,
-      summary: `A revocation list of a member of ${who} expires within six hours`,
-    },
-    {
-      ...warning,
-      name: "EnsembleTlsFilesRefused",
-      expression: `ensemble_tls_files_refused${members} == 1`,
-      summary: `A member of ${who} cannot use its changed certificates`,
-    },
-  ];
-}
-
-/** Returns an alert as an item of a PrometheusRule. */
-export function toRule({ name, expression, minutes, severity, summary }: Alert): object {
-  return {
-    alert: name,
-    expr: expression,
-    for: `${minutes}m`,
-    labels: { severity },
-    annotations: { summary },
-  };
+function scopeOf(ensemble: Ensemble): Scope {
+  return serviceScope(ensemble.metadata, membersServiceName(ensemble));
 }

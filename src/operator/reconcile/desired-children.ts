@@ -5,6 +5,7 @@
 import type { Ensemble } from "../api/index.ts";
 import {
   buildConfigMap,
+  buildDashboardMap,
   buildNetworkPolicy,
   buildPodDisruptionBudget,
   buildPrometheusRule,
@@ -99,6 +100,7 @@ export function buildChildren(owner: Owner, decisions: ChildDecisions): Manifest
     members.size > 0 ? configMap : withLiveMembers(configMap, decisions.live.configMap),
     clientAuthorities === undefined ? null : buildBundle(owner, clientAuthorities),
     buildNetworkPolicy(owner),
+    buildDashboardMap(owner),
     buildBudget(owner, decisions),
     buildStatefulSet(owner, {
       ...pods,

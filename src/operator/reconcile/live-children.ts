@@ -7,6 +7,7 @@ import type { TlsSecrets } from "../certificates/read-secrets.ts";
 import { formatCertificates } from "../certificates/stores.ts";
 import { membersServiceName } from "../desired/child.ts";
 import { configMapName } from "../desired/index.ts";
+import { dashboardName } from "../desired/monitoring.ts";
 import { bundleName } from "../desired/tls.ts";
 import type { KubeClient, KubeObject, Manifest, ResourceType } from "../kube/index.ts";
 import type { Membership, Sizes } from "../plan/ensemble-observed.ts";
@@ -74,7 +75,8 @@ export async function readChildren(
   ];
   const lists = await Promise.all(OPTIONAL_CHILDREN.map((type) => cached.list(type, name)));
   const bundle = await cached.get(CONFIG_MAP, { ...name, name: bundleName(owner.ensemble) });
-  const optional = [...lists.flat(), bundle].filter(isChild);
+  const dashboard = await cached.get(CONFIG_MAP, { ...name, name: dashboardName(owner.ensemble) });
+  const optional = [...lists.flat(), bundle, dashboard].filter(isChild);
   return { sets: { members, observers }, configMap, optional };
 }
 
@@ -146,8 +148,10 @@ export function compareChildren(
   const isWanted = ({ kind, metadata }: KubeObject): boolean =>
     wanted.some((child) => child.kind === kind && child.metadata.name === metadata.name);
   // An object without an owner may be somebody's copy. Pods of clients may mount the bundle.
+  const isBundle = ({ kind, metadata }: KubeObject): boolean =>
+    kind === CONFIG_MAP.kind && metadata.name === bundleName(ensemble);
   const isSurplus = (child: KubeObject): boolean =>
-    !isWanted(child) && child.kind !== CONFIG_MAP.kind && isOwnedBy(child, object.metadata.uid);
+    !isWanted(child) && !isBundle(child) && isOwnedBy(child, object.metadata.uid);
   return { wanted, surplus: live.optional.filter(isSurplus) };
 }
 

@@ -89,7 +89,7 @@ const SUFFIXES: Readonly<Record<string, RegExp>> = {
   StatefulSet: /-observers$/u,
   Pod: POD_SUFFIX,
   PersistentVolumeClaim: POD_SUFFIX,
-  ConfigMap: /-(config|ca-bundle)$/u,
+  ConfigMap: /-(config|ca-bundle|dashboard)$/u,
   Service: /(-members|(-observers)?-[0-9]+-external)$/u,
 };
 

@@ -1,11 +1,13 @@
 import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
+import { buildDashboardMap } from "../../../src/operator/desired/index.ts";
 import { buildPrometheusRule, buildServiceMonitor } from "../../../src/operator/index.ts";
 import { MEMBERS, ownerWith } from "./support/owner.ts";
 
 interface Rule {
   readonly alert: string;
   readonly expr: string;
+  readonly annotations: Readonly<Record<string, string>>;
 }
 
 function rulesOf(spec: object = {}): Rule[] {
@@ -42,13 +44,52 @@ describe("buildPrometheusRule()", () => {
     const rules = rulesOf();
     expect(new Set(rules.map(({ alert }) => alert)).size).toBe(rules.length);
     for (const { expr } of rules) {
-      const members = '{namespace="prod",service="demo-members"}';
       const metrics = [...expr.matchAll(/([a-z_]+)\{([^}]*)\}/gu)];
       expect(metrics.length).toBeGreaterThan(0);
-      for (const [whole, name = ""] of metrics) {
-        expect(whole).toBe(`${name}${members}`);
-        if (name !== "up") expect(documented).toContain(`| \`${name}\``);
+      for (const [, name = "", matchers] of metrics) {
+        expect(matchers).toMatch(/^namespace="prod",service="demo-members"(,|$)/u);
+        if (name === "up" || name.startsWith("process_")) continue;
+        const names = [name, name.replace(/_(bucket|count)$/u, "")];
+        expect(
+          names.some((one) => documented.includes(`\`${one}\``)),
+          name,
+        ).toBe(true);
       }
     }
+  });
+
+  test("links to the runbooks only if the spec has their address", () => {
+    expect(rulesOf()[0]?.annotations).not.toHaveProperty("runbook_url");
+    const rules = { enabled: true, runbookUrl: "https://git.example.com/docs/runbooks/" };
+    expect(rulesOf({ metrics: { rules } })[0]?.annotations["runbook_url"]).toBe(
+      "https://git.example.com/docs/runbooks/EnsembleHasNoLeader.md",
+    );
+    const template = { enabled: true, runbookUrl: "https://example.com/{{" };
+    expect(() => rulesOf({ metrics: { rules: template } })).toThrow("runbookUrl");
+  });
+});
+
+describe("buildDashboardMap()", () => {
+  test("returns null unless the spec enables it", () => {
+    expect(buildDashboardMap(ownerWith())).toBeNull();
+  });
+
+  test("has the sidecar's label, and a dashboard of this ensemble alone", () => {
+    const dashboard = { enabled: true, annotations: { grafana_folder: "Storage" } };
+    const map = buildDashboardMap(ownerWith({ metrics: { dashboard } }))!;
+    expect(map.metadata).toMatchObject({
+      name: "demo-dashboard",
+      labels: { grafana_dashboard: "1", ...MEMBERS },
+      annotations: { grafana_folder: "Storage" },
+    });
+    const text = (map as { data?: Record<string, string> }).data!["ensemble_prod_demo.json"]!;
+    const { title, panels } = JSON.parse(text) as {
+      title: string;
+      panels: { targets?: { expr: string }[] }[];
+    };
+    expect(title).toBe("Ensemble prod/demo");
+    const queries = panels.flatMap(({ targets = [] }) => targets.map(({ expr }) => expr));
+    const matchers = queries.join().match(/\{[^,]*,[^,}]*/gu);
+    expect(new Set(matchers)).toEqual(new Set(['{namespace="prod",service="demo-members"']));
   });
 });

@@ -166,6 +166,36 @@ test.each([
   await world.until(() => world.condition("Degraded") === "False/AsExpected");
 });
 
+test("a dashboard comes and goes without a change of the pods", async () => {
+  world = await World.open();
+  world.apply({ replicas: 3 });
+  world.startOperator();
+  await world.until(isReady);
+  const vitals = () => [uidsOf("pods"), world.server.get("statefulsets", "zk")?.["spec"]];
+  const before = vitals();
+  const find = () => world.server.get("configmaps", "zk-dashboard");
+  expect(find()).toBeUndefined();
+  world.apply({ metrics: { dashboard: { enabled: true } } });
+  await world.until(() => find() !== undefined && isReady());
+  world.server.remove("configmaps", "zk-dashboard");
+  await world.until(() => find() !== undefined && isReady());
+  world.apply({ metrics: { dashboard: { enabled: false } } });
+  await world.until(() => find() === undefined && isReady());
+  expect(vitals()).toEqual(before);
+});
+
+test("a ConfigMap of somebody else with the dashboard's name stays unchanged", async () => {
+  world = await World.open();
+  world.server.put("configmaps", "zk-dashboard", THEIRS);
+  const before = world.server.get("configmaps", "zk-dashboard");
+  world.apply({ replicas: 1, metrics: { dashboard: { enabled: true } } });
+  world.startOperator();
+  await world.until(() => world.condition("Degraded") === "True/NameTaken");
+  world.apply({ metrics: { dashboard: { enabled: false } } });
+  await world.until(() => world.condition("Degraded") === "False/AsExpected");
+  expect(world.server.get("configmaps", "zk-dashboard")).toBe(before);
+});
+
 test("a Service that is no longer wanted is deleted, but not somebody's copy of it", async () => {
   world = await World.open();
   world.apply({ replicas: 1, service: { external: { type: "NodePort" } } });

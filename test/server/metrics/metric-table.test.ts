@@ -5,10 +5,7 @@ import { METRIC_ROWS } from "../../../src/server/metrics/metric-table.ts";
 const read = (file: string): string =>
   readFileSync(new URL(`../../../${file}`, import.meta.url), "utf8");
 
-const [present = "", missing = ""] = read("docs/metrics.md").split(
-  "## ZooKeeper's metrics that are missing",
-);
-const [described = ""] = present.split("## The operator");
+const [, missing = ""] = read("docs/metrics.md").split("## ZooKeeper's metrics that are missing");
 
 /** The names and types of the metrics that three Apache ZooKeeper 3.9 servers exported together. */
 const apache = new Map(
@@ -19,16 +16,6 @@ const apache = new Map(
 );
 
 describe("The table of metrics", () => {
-  test("matches the table in docs/metrics.md", () => {
-    const documented = [...described.matchAll(/^\| `(\w+)` +\| (.*?) +\| (.*?) +\|$/gmu)];
-    const rows = documented.map(([, name, type, help]) => `${name}: ${type}: ${help}`);
-    const expected = METRIC_ROWS.map((row) => {
-      const label = "label" in row && row.label !== null ? ` by \`${row.label}\`` : "";
-      return `${row.name}: ${row.type}${label}: ${row.help}`;
-    });
-    expect(rows).toEqual(expected);
-  });
-
   test("has each ZooKeeper metric with its type, or docs/metrics.md lists it as missing", () => {
     const own = new Map<string, string>(METRIC_ROWS.map(({ name, type }) => [name, type]));
     const absent = new Set([...missing.matchAll(/`(\w+)`/gu)].map(([, name]) => name));

@@ -1,0 +1,101 @@
+/** Alerts about the data itself: wrong, damaged, or near a quota. */
+import type { Alert } from "../alert.ts";
+import { quotaUsed } from "../expressions.ts";
+import { replaceData, searchLog, shell, status } from "./steps.ts";
+
+const treesDiffer: Alert = {
+  name: "EnsembleTreesDiffer",
+  source: "member",
+  severity: "critical",
+  // The second half ends the alert when the member restarts with good data.
+  expression:
+    "increase(digest_mismatches_count{$scope}[1h]) > 0 and digest_mismatches_count{$scope} > 0",
+  minutes: 0,
+  condition: "a member has other data than the leader",
+  summary: "Member $member of $ensemble has other data than the leader",
+  meaning:
+    "After a transaction, the digest of this member's tree was not the leader's. The cause is " +
+    "bad memory, files from a wrong copy, or a bug.",
+  impact:
+    "Clients of this member may read wrong data. If it becomes the leader, that data spreads.",
+  diagnosis: [
+    { text: "Read at which transaction the trees differ.", ...searchLog("digest is not") },
+    {
+      text:
+        "Find the leader. If all its followers have this alert, the leader is the one with the " +
+        "wrong data.",
+      ...status,
+    },
+  ],
+  mitigation: [
+    {
+      text: "Save the evidence first, for a bug report.",
+      kubernetes: ["kubectl ensemble report $NAME -n $NS"],
+    },
+    ...replaceData,
+  ],
+  pages: ["files.md", "troubleshooting.md"],
+};
+
+const historyDamaged: Alert = {
+  name: "EnsembleHistoryDamaged",
+  source: "member",
+  severity: "warning",
+  expression:
+    "ensemble_resyncing_after_damage{$scope} == 1 or ensemble_quarantined_histories{$scope} > 0",
+  minutes: 10,
+  condition: "a member has moved damaged files aside",
+  summary: "Member $member of $ensemble has moved damaged files aside",
+  meaning:
+    "The member found a damaged log or snapshot at its start. It moved its files to a folder " +
+    "`quarantine-<n>`, and asked the leader for all data. The alert ends with that folder.",
+  impact:
+    "The member has no vote until it has the data again. Nothing is lost while the other members " +
+    "are healthy. The disk may damage more.",
+  diagnosis: [
+    { text: "See whether the member serves again.", ...status },
+    { text: "Read which file was damaged, and how.", ...searchLog("Damaged history") },
+  ],
+  mitigation: [
+    { text: "The member does not serve: it needs a leader. Bring the other members back first." },
+    {
+      text: "The member serves: check its disk and memory, and then remove the damaged files.",
+      machine: ["rm -r $DATA/version-2/quarantine-*"],
+      kubernetes: [
+        "kubectl exec -n $NS $POD -- sh -c 'rm -r /var/lib/ensemble/*/version-2/quarantine-*'",
+      ],
+    },
+    { text: "It happens again: replace the disk. The leader fills an empty one." },
+  ],
+  pages: ["files.md", "recovery.md"],
+};
+
+const quotaNearlyUsed: Alert = {
+  name: "EnsembleQuotaNearlyUsed",
+  source: "member",
+  severity: "warning",
+  expression: `max by ($group, key) (${quotaUsed("count")} > 0.9 or ${quotaUsed("bytes")} > 0.9)`,
+  minutes: 10,
+  condition: "a quota is more than 90 % used",
+  summary: "/{{ $labels.key }} in $ensemble uses {{ $value | humanizePercentage }} of its quota",
+  meaning:
+    "A subtree has nearly as many nodes or bytes as its quota allows. The label `key` is the " +
+    "first part of its path. The commands here use `/app` in its place.",
+  impact:
+    "With a hard quota and `enforceQuota=true`, writes above the quota fail. Otherwise the " +
+    "servers only log them.",
+  diagnosis: [
+    { text: "List the paths that have quotas.", ...shell("ls -R /zookeeper/quota") },
+    { text: "Compare the limit with the usage.", ...shell("listquota /app") },
+  ],
+  mitigation: [
+    { text: "The application leaks nodes: ask its owner to delete those that it does not need." },
+    {
+      text: "The growth is wanted: raise the quota. `-N` limits nodes, and `-B` bytes.",
+      ...shell("setquota -N 200000 /app"),
+    },
+  ],
+  pages: ["shell.md"],
+};
+
+export const dataAlerts = [treesDiffer, historyDamaged, quotaNearlyUsed];

@@ -1,0 +1,130 @@
+/** Alerts about the space and the speed of disks. */
+import type { Alert, Step } from "../alert.ts";
+import { DISK_FREE } from "../expressions.ts";
+import { diskUsage, growVolume, makeSpace, moveLeader, purge } from "./steps.ts";
+import { searchLog, largeParents, status } from "./steps.ts";
+
+const whatTakesSpace: Step = { text: "See what takes the space.", ...diskUsage };
+
+const whenSlow: Step = {
+  text: "See when syncs were slow, and compare the times with other work on that disk.",
+  ...searchLog("log was slow|disk is stalled"),
+};
+
+const betterDisk: readonly Step[] = [
+  { text: "Another program uses the same disk: stop it, or move it." },
+  {
+    text:
+      "The disk is throttled or worn out: give it more IOPS, or replace it. The log is fastest " +
+      "on a disk of its own (`dataLogDir`, or `spec.storage.logVolume` of a new Ensemble).",
+  },
+];
+
+const diskFull: Alert = {
+  name: "EnsembleDiskFull",
+  source: "member",
+  severity: "critical",
+  expression: "ensemble_disk_full{$scope} == 1",
+  minutes: 1,
+  condition: "a member's disk is full",
+  summary: "The disk of member $member of $ensemble is full",
+  meaning: "The member cannot write its log. It continues by itself when there is space.",
+  impact:
+    "The member acknowledges no writes. The others continue while they are a majority, but disks " +
+    "of the same size fill at about the same time.",
+  diagnosis: [whatTakesSpace, { text: "See whether the other members still serve.", ...status }],
+  mitigation: [growVolume, makeSpace, purge],
+  pages: ["files.md", "kubernetes.md"],
+};
+
+const volumeFills: Alert = {
+  name: "EnsembleVolumeFills",
+  source: "member",
+  severity: "warning",
+  // Logs grow until a snapshot frees them, so the trend counts only on a disk that is well filled.
+  expression:
+    `${DISK_FREE} < 0.1 or (${DISK_FREE} < 0.4 and ` +
+    "predict_linear(ensemble_disk_free_bytes{$scope}[6h], 3 * 86400) < 0)",
+  minutes: 30,
+  condition: "a disk is 90 % full, or 60 % full and will be full in three days",
+  summary:
+    "The {{ $labels.folder }} disk of member $member of $ensemble fills: " +
+    "{{ $value | humanizePercentage }} is free",
+  meaning:
+    "Less than a tenth of the disk is free. Or less than 40 % is free, and at the rate of the " +
+    "last six hours the disk is full within three days.",
+  impact: "None yet. A member with a full disk acknowledges no writes.",
+  diagnosis: [
+    whatTakesSpace,
+    { text: "If the snapshots grow, find the subtree that grows.", ...largeParents },
+  ],
+  mitigation: [purge, makeSpace, growVolume],
+  pages: ["files.md", "kubernetes.md"],
+};
+
+const diskStalls: Alert = {
+  name: "EnsembleDiskStalls",
+  source: "member",
+  severity: "warning",
+  expression: "max_over_time(ensemble_disk_stalled{$scope}[5m]) == 1",
+  minutes: 10,
+  condition: "syncs of a member's disk hang",
+  summary: "The disk of member $member of $ensemble stalls",
+  meaning: "A sync hangs, or syncs repeatedly take longer than `ensemble.disk.stallLimit`.",
+  impact:
+    "The member acknowledges nothing meanwhile, and steps down if it leads. Writes stop if a " +
+    "majority stalls, as on shared storage.",
+  diagnosis: [{ text: "See whether one disk stalls, or several.", ...status }, whenSlow],
+  mitigation: [
+    {
+      text:
+        "The storage is cut off or broken: read the kernel's log on the member's machine, and " +
+        "repair the storage. The member continues by itself when the sync ends.",
+    },
+    ...betterDisk,
+  ],
+  pages: ["troubleshooting.md"],
+};
+
+const diskSlow: Alert = {
+  name: "EnsembleDiskSlow",
+  source: "member",
+  severity: "warning",
+  expression:
+    "histogram_quantile(0.99, rate(ensemble_fsync_duration_seconds_bucket{$scope}[5m])) > 0.1",
+  minutes: 10,
+  condition: "one sync in a hundred takes more than 100 ms",
+  summary: "Syncs of member $member of $ensemble take up to {{ $value | humanizeDuration }}",
+  meaning:
+    "One sync of the log in a hundred takes more than 100 ms. A good disk needs under 10 ms.",
+  impact: "A write waits for a majority of the disks. So one slow disk of three does little harm.",
+  diagnosis: [{ text: "Compare the sync times of the members.", ...status }, whenSlow],
+  mitigation: [moveLeader, ...betterDisk],
+  pages: ["performance.md"],
+};
+
+const snapshotsFail: Alert = {
+  name: "EnsembleSnapshotsFail",
+  source: "member",
+  severity: "warning",
+  expression: "increase(snapshot_error_count{$scope}[1h]) > 0",
+  minutes: 0,
+  condition: "a snapshot failed in the last hour",
+  summary: "Member $member of $ensemble could not write a snapshot",
+  meaning: "A snapshot failed. The alert ends an hour after the last failure.",
+  impact:
+    "No data is lost. Without a new snapshot no log is removed, so the disk fills and the next " +
+    "start takes longer.",
+  diagnosis: [
+    { text: "Read the error.", ...searchLog("Snapshot failed|Snapshot put off") },
+    whatTakesSpace,
+  ],
+  mitigation: [
+    growVolume,
+    makeSpace,
+    { text: "The error is EACCES or EROFS: let the server's user write to `dataDir` again." },
+  ],
+  pages: ["files.md"],
+};
+
+export const diskAlerts = [diskFull, volumeFills, diskStalls, diskSlow, snapshotsFail];

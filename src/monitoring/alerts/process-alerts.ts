@@ -1,0 +1,103 @@
+/** Alerts about the limits of a server's process, and about the operator. */
+import type { Alert } from "../alert.ts";
+import { FILES_USED, HEAP_USED, MEMORY_USED } from "../expressions.ts";
+import { doctor, patchSpec, largeParents, top } from "./steps.ts";
+
+const memoryRunsOut: Alert = {
+  name: "EnsembleMemoryRunsOut",
+  source: "member",
+  severity: "warning",
+  expression: `${MEMORY_USED} > 0.85 or ${HEAP_USED} > 0.85`,
+  minutes: 10,
+  condition: "a member uses more than 85 % of its memory or heap",
+  summary: "Member $member of $ensemble uses {{ $value | humanizePercentage }} of its memory",
+  meaning:
+    "The process is near the memory limit of its container or machine. Nodes count there, " +
+    "because they live outside the JavaScript heap. With the label `area=heap`, the heap is " +
+    "nearly full instead. It holds sessions, connections and watches.",
+  impact: "At the limit the member is killed. All members hold the same nodes, so all may follow.",
+  diagnosis: [
+    { text: "Check the memory, the heap limit and swap.", ...doctor },
+    { text: "Find subtrees with many nodes.", ...largeParents },
+    { text: "If it is the heap, find the clients with many watches.", ...top },
+  ],
+  mitigation: [
+    {
+      text: "Raise the limit first. The members restart one at a time.",
+      kubernetes: [patchSpec({ resources: { limits: { memory: "4Gi" } } })],
+    },
+    {
+      text:
+        "Outside Kubernetes, raise the limit of the service or container, and restart one member " +
+        "at a time. For a larger heap, set `NODE_OPTIONS=--max-old-space-size=4096`.",
+    },
+    { text: "Then stop the growth: delete what is not needed, and set a quota on its subtree." },
+  ],
+  pages: ["limits.md", "performance.md"],
+};
+
+const filesRunOut: Alert = {
+  name: "EnsembleFilesRunOut",
+  source: "member",
+  severity: "warning",
+  expression: `${FILES_USED} > 0.8`,
+  minutes: 10,
+  condition: "a member uses more than 80 % of its file descriptors",
+  summary:
+    "Member $member of $ensemble uses {{ $value | humanizePercentage }} of its file descriptors",
+  meaning: "The process is near its limit of open files. Each connection takes one.",
+  impact: "Near the limit the member refuses new clients. It keeps 128 descriptors for itself.",
+  diagnosis: [
+    { text: "See which addresses hold many connections.", ...doctor },
+    { text: "See what these clients do.", ...top },
+  ],
+  mitigation: [
+    { text: "One program leaks connections: restart it, and set `maxClientCnxns`." },
+    {
+      text:
+        "The clients are wanted: raise the limit, and restart one member at a time. It is " +
+        "`LimitNOFILE` in systemd, `ulimit -n` in a largeParents, and a setting of the container " +
+        "runtime on Kubernetes.",
+    },
+  ],
+  pages: ["limits.md"],
+};
+
+const operatorFails: Alert = {
+  name: "EnsembleOperatorFails",
+  source: "operator",
+  severity: "warning",
+  expression: "increase(controller_runtime_reconcile_errors_total{$scope}[10m]) > 0",
+  minutes: 15,
+  condition: "the operator keeps failing",
+  summary: "The Ensemble operator $member keeps failing",
+  meaning: "The operator fails again and again at its work on at least one Ensemble.",
+  impact:
+    "Members keep serving. But that Ensemble is not scaled, healed or upgraded, and its " +
+    "certificates are not renewed.",
+  diagnosis: [
+    {
+      text: "Read the error. Its `key` names the Ensemble.",
+      kubernetes: ["kubectl logs -n $NS $POD | grep 'Work failed' | tail"],
+    },
+    {
+      text: "See which Ensembles are not ready.",
+      kubernetes: ["kubectl get ensembles -A -o wide"],
+    },
+  ],
+  mitigation: [
+    {
+      text:
+        "The error is Forbidden: the operator's Role lacks a right, often after an upgrade with " +
+        "`rbac.create=false`. Add the right that the error names.",
+    },
+    {
+      text:
+        "The error names a webhook, or the API server does not answer: repair that. The operator " +
+        "retries by itself within five minutes.",
+    },
+  ],
+  pages: ["kubernetes.md"],
+};
+
+export const processAlerts = [memoryRunsOut, filesRunOut, operatorFails];

@@ -1,0 +1,133 @@
+/** Alerts about certificates and the safety report. */
+import type { Alert, Step } from "../alert.ts";
+import { shell } from "./steps.ts";
+
+/** Calls the admin server of the member. The image has Node.js, but no curl. */
+function askMember(command: string, pod = "$POD"): Omit<Step, "text"> {
+  const script = `fetch("http://127.0.0.1:8080/commands/${command}").then(r=>r.text())`;
+  return {
+    machine: [`curl http://$ADMIN/commands/${command}`],
+    kubernetes: [`kubectl exec -n $NS ${pod} -- node -e '${script}.then(console.log)'`],
+  };
+}
+
+const whyNotRenewed: Step = {
+  text: "Read in the conditions TlsInSync and Degraded what the operator waits for.",
+  kubernetes: ["kubectl describe ensemble $NAME -n $NS"],
+};
+
+const certificateExpires: Alert = {
+  name: "EnsembleCertificateExpires",
+  source: "member",
+  severity: "warning",
+  expression: "ensemble_tls_cert_left_seconds{$scope} < 7 * 86400",
+  minutes: 10,
+  condition: "a certificate expires within a week",
+  summary:
+    "The {{ $labels.use }} certificate of member $member of $ensemble expires in " +
+    "{{ $value | humanizeDuration }}",
+  meaning: "The member's certificate, or one of its issuers, expires within a week.",
+  impact:
+    "After that, new connections fail. Open ones stay, so the outage may come only with the next " +
+    "restart or election.",
+  diagnosis: [
+    whyNotRenewed,
+    { text: "See which certificate ends, and when.", ...askMember("tls") },
+  ],
+  mitigation: [
+    {
+      text:
+        "The certificate is yours: renew it, and replace the file or the Secret. Servers load it " +
+        "without a restart.",
+    },
+    {
+      text:
+        "The operator issued it: the operator renews nothing while it is down or the Ensemble is " +
+        "paused. Start it, or set `spec.paused` to false.",
+      kubernetes: ["kubectl get pods -A -l app.kubernetes.io/name=ensemble-operator"],
+    },
+  ],
+  pages: ["tls.md", "kubernetes-tls.md"],
+};
+
+const crlExpires: Alert = {
+  name: "EnsembleCrlExpires",
+  source: "member",
+  severity: "warning",
+  expression: "ensemble_tls_crl_left_seconds{$scope} < 6 * 3600",
+  minutes: 10,
+  condition: "a revocation list expires within six hours",
+  summary:
+    "A {{ $labels.use }} revocation list of member $member of $ensemble expires in " +
+    "{{ $value | humanizeDuration }}",
+  meaning: "A revocation list ends within six hours. Servers do not fetch new lists themselves.",
+  impact: "After that, all new handshakes with certificates of its authority fail.",
+  diagnosis: [{ text: "See which list ends, and when.", ...askMember("tls") }],
+  mitigation: [
+    {
+      text:
+        "Get a new list from the authority. Replace the file that `ensemble.ssl.crlFile` or " +
+        "`ensemble.ssl.quorum.crlFile` names, on every member. Servers load it within seconds.",
+    },
+    { text: "Then repair the job that should have replaced it." },
+  ],
+  pages: ["tls.md"],
+};
+
+const tlsFilesRefused: Alert = {
+  name: "EnsembleTlsFilesRefused",
+  source: "member",
+  severity: "warning",
+  expression: "ensemble_tls_files_refused{$scope} == 1",
+  minutes: 10,
+  condition: "a member cannot use its changed certificates",
+  summary: "Member $member of $ensemble cannot use its changed {{ $labels.use }} certificates",
+  meaning: "The files for TLS have changed and are unusable. The member keeps the ones before.",
+  impact: "None yet. But the member may fail at its next start: do not restart it now.",
+  diagnosis: [{ text: "Read the reason in the field `refusal`.", ...askMember("tls") }],
+  mitigation: [
+    {
+      text:
+        "Correct the files, or put the old ones back. Often the key does not match the " +
+        "certificate, or an issuer is missing. The member loads good files within seconds.",
+    },
+  ],
+  pages: ["tls.md"],
+};
+
+const finding = (offset: string): string =>
+  `max by ($group, code) (ensemble_safety_finding{$scope,code!~".*_ends_soon"}${offset})`;
+
+const leftOpen: Alert = {
+  name: "EnsembleLeftOpen",
+  source: "member",
+  severity: "warning",
+  // Most ensembles have findings that their owners accept, so only new ones count.
+  expression: `${finding("")} == 1 and ${finding(" offset 1d")} == 0`,
+  minutes: 15,
+  condition: "the safety report has a finding that it did not have a day ago",
+  summary: "$ensemble has a new safety finding: {{ $labels.code }}",
+  meaning:
+    "The safety report has a finding that it did not have a day ago. The alert ends after a day, " +
+    "even if the finding stays.",
+  impact: "Strangers may be able to read or change data, or to connect. The finding tells which.",
+  diagnosis: [
+    {
+      text: "Read the finding and its advice.",
+      ...askMember("safety", "statefulset/$NAME"),
+    },
+  ],
+  mitigation: [
+    { text: "A setting has changed: undo the change, or follow the advice." },
+    {
+      text:
+        "A client has created open nodes: correct its ACLs. Then close the nodes, here those " +
+        "below `/app` for all but the user `app`.",
+      ...shell("setAcl -R /app sasl:app:cdrwa"),
+    },
+    { text: "The change is wanted: silence the alert for a day." },
+  ],
+  pages: ["safety.md", "security.md"],
+};
+
+export const securityAlerts = [certificateExpires, crlExpires, tlsFilesRefused, leftOpen];

@@ -1,0 +1,132 @@
+/** Commands and steps that several runbooks share. */
+import type { Step } from "../alert.ts";
+
+/** The commands of a step, for both places. */
+type Commands = Required<Omit<Step, "text">>;
+
+function look(command: string, flags = ""): Commands {
+  return {
+    machine: [`ensemble ${command} -s $SERVERS${flags}`],
+    kubernetes: [`kubectl ensemble ${command} $NAME -n $NS${flags}`],
+  };
+}
+
+export const status = look("status");
+export const doctor = look("doctor");
+export const top = look("top");
+
+/** Runs a command of the shell. */
+export function shell(line: string): Commands {
+  return {
+    machine: [`ensemble shell -s $SERVERS ${line}`],
+    kubernetes: [`kubectl ensemble shell $NAME -n $NS -- ${line}`],
+  };
+}
+
+/** Prints the member's last log records that match a pattern. */
+export function searchLog(pattern: string): Commands {
+  return {
+    machine: [`grep -E '${pattern}' $LOG | tail`],
+    kubernetes: [`kubectl logs -n $NS $POD | grep -E '${pattern}' | tail`],
+  };
+}
+
+/** Like `searchLog`, but on Kubernetes for all members. */
+export function searchAllLogs(pattern: string): Commands {
+  return {
+    ...searchLog(pattern),
+    kubernetes: [`kubectl ensemble logs $NAME -n $NS --since 1h | grep -E '${pattern}' | tail`],
+  };
+}
+
+/** Returns the command that changes fields of an Ensemble's spec. */
+export function patchSpec(spec: object): string {
+  return `kubectl patch ensemble $NAME -n $NS --type=merge -p '${JSON.stringify({ spec })}'`;
+}
+
+/** Applies a key that needs no restart. The step's text must tell to put it into the file. */
+export function setLive(key: string, value: number): Commands {
+  return {
+    machine: [`curl -X POST -H 'Authorization: ip' http://$ADMIN/commands/reload`],
+    kubernetes: [patchSpec({ config: { [key]: String(value) } })],
+  };
+}
+
+export const largeParents = shell("find / --sort children --limit 10");
+
+export const diskUsage: Commands = {
+  machine: ["df -h $DATA", "du -sh $DATA/*/* | sort -h | tail"],
+  kubernetes: [
+    "kubectl exec -n $NS $POD -- df -h /var/lib/ensemble/data",
+    "kubectl exec -n $NS $POD -- sh -c 'du -sh /var/lib/ensemble/*/*/* | sort -h | tail'",
+  ],
+};
+
+export const whyStopped: Step = {
+  text: "If a member does not answer, read why it stopped. The last lines name the cause.",
+  machine: ["tail $LOG"],
+  kubernetes: ["kubectl describe pod -n $NS $POD", "kubectl logs -n $NS $POD --previous --tail 10"],
+};
+
+export const startMember: Step = {
+  text:
+    "A member is stopped: fix the cause in its log, and start it with its data. It catches up by " +
+    "itself. `ensemble up` and Kubernetes restart members without your help.",
+};
+
+export const lostNode: Step = {
+  text:
+    "A pod stays Terminating on a lost node: delete it by force, but only if you are certain " +
+    "that the node is off.",
+  kubernetes: ["kubectl delete pod -n $NS $POD --force"],
+};
+
+export const growVolume: Step = {
+  text:
+    "The volume is too small: choose a larger size. The StorageClass must allow expansion. If " +
+    "the log has its own volume, raise `logVolume.size` instead.",
+  kubernetes: [patchSpec({ storage: { size: "20Gi" } })],
+};
+
+export const purge: Step = {
+  text:
+    "Old snapshots and logs pile up: set `autopurge.purgeInterval=1`, and restart the member. It " +
+    "then removes the files that it does not need. Never delete `log.*` files by hand.",
+};
+
+export const makeSpace: Step = {
+  text:
+    "Other files take the space: move them away, or enlarge the disk. Folders named " +
+    "`quarantine-*` and `before-*` are old copies that the server does not need.",
+};
+
+export const moveLeader: Step = {
+  text: "The member leads: hand the leadership over. Clients keep their connections.",
+  machine: ["curl -X POST -H 'Authorization: ip' http://$ADMIN/commands/transfer_leadership"],
+  kubernetes: ["kubectl ensemble transfer-leader $NAME -n $NS"],
+};
+
+/** Gives a member an empty disk, which the leader fills. */
+export const replaceData: readonly Step[] = [
+  {
+    text:
+      "To replace the member's data, first check that all other members serve. Stop the member, " +
+      "and move its data aside, in `dataLogDir` too. Start it with " +
+      "`ensemble.bootstrap=explicit`, so that it votes only after the leader has sent all data. " +
+      "Under `ensemble up`, stop and start the whole command.",
+    machine: ["mv $DATA/version-2 $DATA/before-$(date +%s)"],
+  },
+  {
+    text:
+      "To replace the member's volume, first check that all other members are ready, and that " +
+      "`spec.deletionProtection` is false. The operator replaces the pod, and the leader sends " +
+      "all data. The old volume is lost.",
+    kubernetes: ["kubectl delete pvc -n $NS data-$POD log-$POD --ignore-not-found --wait=false"],
+  },
+];
+
+export const limitClient: Step = {
+  text:
+    "One client makes the load: stop it, or ask its owner to. To protect the others from now on, " +
+    "limit its rate with `ensemble.limits`.",
+};

@@ -1,0 +1,11 @@
+/** Public API of `monitoring/`: alerts, their runbooks and the dashboard, as data and as text. */
+export { findAlerts } from "./alert-table.ts";
+export type { Alert } from "./alert.ts";
+export { buildDashboard } from "./dashboard.ts";
+export { buildRules, buildRulesFile } from "./rules.ts";
+export { layOutRunbook, wrapText } from "./runbook-layout.ts";
+export { alertsByUrgency, formatAlertTable, formatRunbookPages } from "./runbook-pages.ts";
+export { buildRunbook } from "./runbook.ts";
+export type { Runbook, Whereabouts } from "./runbook.ts";
+export { serviceScope } from "./scope.ts";
+export type { Scope } from "./scope.ts";
