@@ -36,11 +36,11 @@ export class TestAuthority {
   readonly #name: forge.pki.CertificateField[];
 
   /** @param parent - issues the certificate of this authority; without a parent, it is a root. */
-  constructor(name = "Test authority", parent?: TestAuthority) {
+  constructor(name = "Test authority", parent?: TestAuthority, days?: IssueOptions["days"]) {
     this.#name = attributesOf({ CN: name });
     const extensions = [{ name: "basicConstraints", cA: true, critical: true }];
     const parentKey = parent?.credentials.key ?? null;
-    this.credentials = (parent ?? this).#sign({ CN: name }, extensions, parentKey);
+    this.credentials = (parent ?? this).#sign({ CN: name }, extensions, parentKey, days);
   }
 
   issue({ subject, addresses = [], hosts = [], uris = [], days }: IssueOptions): Credentials {

@@ -34,6 +34,8 @@ const TOOLS = {
   },
   cmake: { probe: ["cmake", "--version"], hint: "cmake (the cmake, make and g++ packages)" },
   pythonHeaders: { probe: ["python3-config", "--includes"], hint: "the python3-dev package" },
+  prometheus: { probe: ["prometheus", "--version"], hint: "prometheus (the prometheus package)" },
+  promtool: { probe: ["promtool", "--version"], hint: "promtool (the prometheus package)" },
   npm: { probe: ["npm", "--version"], hint: "npm" },
   go: { probe: ["go", "version"], hint: "go (version 1.19 or later)" },
 } as const;

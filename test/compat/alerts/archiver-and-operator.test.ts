@@ -1,0 +1,104 @@
+/** Alerts about the processes beside the servers. */
+import { writeFileSync } from "node:fs";
+import path from "node:path";
+import { onTestFinished, test } from "vitest";
+import { eventually } from "../../integration/support/test-ensemble.ts";
+import { FakeApiServer } from "../../operator/kube/support/fake-api-server.ts";
+import { temporaryFolder } from "../../support/temporary-folder.ts";
+import { findFreePorts } from "../support/ports.ts";
+import { startServerProcess } from "../support/server-process.ts";
+import { describeWithPrometheus, scrape } from "./support/prometheus.ts";
+import { Recording } from "./support/recording.ts";
+import { PATIENCE_MS, WatchedServers } from "./support/watched-servers.ts";
+
+const ENTRY = path.resolve("src/main/ensemble.ts");
+
+/** Starts a command that serves metrics on `port`. */
+async function start(port: number, args: readonly string[], env = {}) {
+  const place = { folder: temporaryFolder(), clientPort: port, env };
+  const run = await startServerProcess({ name: "command", file: process.execPath, args, ...place });
+  onTestFinished(() => run.kill());
+  const read = async (series: string) => (await scrape(`127.0.0.1:${port}`)).get(series) ?? NaN;
+  const until = (series: string, isReached: (value: number) => boolean) =>
+    eventually(series, async () => isReached(await read(series)), PATIENCE_MS);
+  return { run, read, until };
+}
+
+describeWithPrometheus("Alerts beside the servers", () => {
+  test("report an archiver that is cut off or down, and a drill that is overdue", async () => {
+    const servers = await WatchedServers.start(3, { reconfigEnabled: true });
+    const { ensemble } = servers;
+    const [port] = (await findFreePorts(1)) as [number];
+    const archive = path.join(temporaryFolder(), "archive");
+    const args = [ENTRY, "backup", "archive", archive, "-s", ensemble.connectString()];
+    // The signal puts the archiver's calendar forward by nine days.
+    const calendar = `const { now } = Date;
+      process.on("SIGUSR2", () => { Date.now = () => now() + 9 * 86400000; });`;
+    const preload = `--import=data:text/javascript,${encodeURIComponent(calendar)}`;
+    const { run, until } = await start(port, [preload, ...args, "--health-port", String(port)]);
+    const isCurrent = (seconds: number): boolean => seconds < 10;
+    await until("ensemble_backup_last_base_timestamp_seconds", (seconds) => seconds > 0);
+    await until("ensemble_backup_lag_seconds", isCurrent);
+    const recording = await Recording.start([`127.0.0.1:${port}`], { source: "archiver" });
+
+    process.kill(run.pid, "SIGUSR2");
+    await until("ensemble_backup_drill_age_seconds", (seconds) => seconds > 86_400);
+    await (await servers.connect()).create("/later");
+    await until("ensemble_backup_lag_seconds", isCurrent);
+    await recording.hold(11);
+    recording.expectFiring(["EnsembleArchiveNotVerified", 1]);
+
+    await ensemble.kill(1, 2, 3);
+    await until("ensemble_backup_following", (isFollowing) => isFollowing === 0);
+    await recording.hold(11);
+    recording.expectFiring(["EnsembleArchiveNotVerified", 1], ["EnsembleNotArchived", 1]);
+
+    await run.kill();
+    await recording.hold(11);
+    recording.expectFiring(["EnsembleNotArchived", 1]);
+    recording.loseTargets(11);
+    recording.expectFiringOnKubernetes("EnsembleNotArchived");
+    await recording.replay();
+  });
+
+  test("report an operator whose calls the API server keeps refusing", async () => {
+    const api = await FakeApiServer.start();
+    onTestFinished(() => api.close());
+    const kubeconfig = path.join(temporaryFolder(), "kubeconfig");
+    const config = {
+      clusters: [{ name: "fake", cluster: { server: api.url, "insecure-skip-tls-verify": true } }],
+      users: [{ name: "tester", user: {} }],
+      contexts: [{ name: "fake", context: { cluster: "fake", user: "tester" } }],
+      "current-context": "fake",
+    };
+    writeFileSync(kubeconfig, JSON.stringify({ apiVersion: "v1", kind: "Config", ...config }));
+    const [port] = (await findFreePorts(1)) as [number];
+    const flags = ["--no-leader-elect", `--health-port=${port}`, `--metrics-port=${port}`];
+    const args = [ENTRY, "operator", "--image=ensemble:1.0.0", ...flags];
+    const { read, until } = await start(port, args, { KUBECONFIG: kubeconfig });
+    const errors = 'controller_runtime_reconcile_errors_total{controller="ensemble"}';
+    await until(errors, (count) => count === 0);
+    const recording = await Recording.start([`127.0.0.1:${port}`], { source: "operator" });
+
+    api.refuses = ({ verb }) =>
+      verb === "LIST" || verb === "WATCH"
+        ? null
+        : { code: 403, reason: "Forbidden", message: "no" };
+    // Each Ensemble fails at once, so the test need not wait for the pauses between retries.
+    for (let round = 0; round < 4; round++) {
+      const before = await read(errors);
+      const metadata = { name: `zk${round}`, namespace: "default" };
+      api.create("ensembles", {
+        apiVersion: "ensemble.dev/v1",
+        kind: "Ensemble",
+        metadata,
+        spec: {},
+      });
+      await until(errors, (count) => count > before);
+      await recording.hold(5);
+      if (round === 0) recording.expectFiring();
+    }
+    recording.expectFiring(["EnsembleOperatorFails", 1]);
+    await recording.replay();
+  });
+});

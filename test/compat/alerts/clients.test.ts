@@ -1,0 +1,140 @@
+/** Alerts about clients that reach a server's limits. */
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import path from "node:path";
+import { onTestFinished, test } from "vitest";
+import { RawClient } from "../../integration/support/raw-client.ts";
+import { describeWithSmallDisks } from "../../support/small-disk.ts";
+import { temporaryFolder } from "../../support/temporary-folder.ts";
+import { runCommand } from "../support/run-command.ts";
+import { startServerProcess, waitUntilServing } from "../support/server-process.ts";
+import { describeWithPrometheus } from "./support/prometheus.ts";
+import { Recording } from "./support/recording.ts";
+import { WatchedServers } from "./support/watched-servers.ts";
+
+const ENTRY = path.resolve("src/main/ensemble.ts");
+const MiB = 1024 * 1024;
+
+/** Writes the files from which a process reads its memory limit, for both versions of cgroups. */
+function writeMemoryLimit(root: string, bytes: number): void {
+  const group = /^0::(.*)$/mu.exec(readFileSync("/proc/self/cgroup", "utf8"))?.[1] ?? "/";
+  const files = [
+    ...["max", "high"].map((name) => path.join(root, group, `memory.${name}`)),
+    ...["", "soft_"].map((kind) => path.join(root, "memory", `memory.${kind}limit_in_bytes`)),
+  ];
+  for (const file of files) {
+    mkdirSync(path.dirname(file), { recursive: true });
+    writeFileSync(file, `${bytes}\n`);
+  }
+}
+
+describeWithPrometheus("Alerts of a server", () => {
+  test("report many expired sessions, but not a few", async () => {
+    const servers = await WatchedServers.start(1, {
+      tickTime: 100,
+      "ensemble.disk.stallLimit": 60_000,
+    });
+    const recording = await Recording.start(servers.addresses);
+    const abandon = async (count: number, total: number): Promise<void> => {
+      const port = servers.ensemble.clientPort(1);
+      // A raw client never pings. Its session expires, also if that comes before the answer.
+      await Promise.allSettled(
+        Array.from({ length: count }, () => RawClient.open(port, { timeoutMs: 200 })),
+      );
+      await servers.until(1, "stale_sessions_expired", (expired) => expired >= total);
+      await recording.hold(1);
+    };
+    await abandon(3, 3);
+    recording.expectFiring();
+    await abandon(12, 15);
+    recording.expectFiring("EnsembleSessionsExpire");
+    await recording.hold(11);
+    recording.expectFiring();
+    await recording.replay();
+  });
+
+  test("report refused connections, a long reply, a quota and file descriptors", async () => {
+    const servers = await WatchedServers.start(1, { maxClientCnxns: 20, "jute.maxbuffer": 4096 });
+    const { ensemble } = servers;
+    const shell = (...words: string[]) =>
+      runCommand(process.execPath, [ENTRY, "shell", "-s", ensemble.connectString(), ...words]);
+    const client = await servers.connect();
+    await client.create("/app");
+    await shell("setquota", "-n", "50", "/app");
+    const recording = await Recording.start(servers.addresses);
+
+    const names = Array.from({ length: 46 }, (_, index) => `/app/${"n".repeat(100)}${index}`);
+    await Promise.all(names.map((name) => client.create(name)));
+    await recording.hold(11);
+    recording.expectFiring("EnsembleQuotaNearlyUsed");
+    await client.getChildren("/app");
+    await recording.hold(1);
+    recording.expectFiring("EnsembleQuotaNearlyUsed", ["EnsembleRequestsTooLarge", 1]);
+    await Promise.all(names.map((name) => client.delete(name)));
+    await recording.hold(16);
+    recording.expectFiring();
+
+    const port = ensemble.clientPort(1);
+    await servers.until(1, "num_alive_connections", (count) => count === 1);
+    for (let count = 1; count < 20; count++) await RawClient.open(port, { timeoutMs: 90_000 });
+    for (let round = 0; round < 3; round++) {
+      await (
+        await RawClient.dial(port)
+      ).closed;
+      await recording.hold(2);
+      if (round === 0) recording.expectFiring();
+    }
+    recording.expectFiring(["EnsembleConnectionsRefused", 1]);
+
+    const limit = (await servers.read(1, "open_file_descriptor_count")) + 5;
+    await runCommand("prlimit", [`--pid=${ensemble.process(1).pid}`, `--nofile=${limit}`]);
+    await recording.hold(11);
+    recording.expectFiring(["EnsembleFilesRunOut", 1]);
+    await recording.replay();
+  });
+
+  describeWithSmallDisks("in a container", () => {
+    test("report nodes that use up the memory", async () => {
+      const servers = await WatchedServers.layOut(1);
+      const { folder, zooCfgPath, ports } = servers.ensemble.member(1);
+      // In its own mount namespace the server finds a limit, which nothing enforces.
+      const limits = temporaryFolder();
+      writeMemoryLimit(limits, 1024 * MiB);
+      const script = 'mount --bind "$0" /sys/fs/cgroup && exec "$@"';
+      const server = await startServerProcess({
+        name: "contained",
+        file: "unshare",
+        args: [
+          "--mount",
+          "sh",
+          "-c",
+          script,
+          limits,
+          process.execPath,
+          ENTRY,
+          "server",
+          zooCfgPath,
+        ],
+        folder,
+        clientPort: ports.client,
+      });
+      onTestFinished(() => server.kill());
+      await waitUntilServing([server]);
+      await servers.until(1, "ensemble_memory_limit_bytes", (bytes) => bytes === 1024 * MiB);
+      const used = () => servers.read(1, "process_resident_memory_bytes");
+      const limit = Math.round(1.5 * (await used()));
+      writeMemoryLimit(limits, limit);
+      const recording = await Recording.start(servers.addresses);
+
+      const client = await servers.connect();
+      for (let count = 0; count < 300 && (await used()) < limit; count++) {
+        await client.create(`/${count}`, Buffer.alloc(1_000_000, "x"));
+      }
+      await recording.hold(11);
+      recording.expectFiring(["EnsembleMemoryRunsOut", 1]);
+      writeMemoryLimit(limits, 1024 * MiB);
+      await recording.hold(1);
+      recording.expectFiring();
+      await recording.replay();
+    });
+  });
+});

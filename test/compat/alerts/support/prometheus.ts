@@ -1,0 +1,30 @@
+/** Real Prometheus software for tests. Without it, the tests are skipped with a message. */
+import { describe } from "vitest";
+import { findMissingTools } from "../../support/missing-tools.ts";
+
+/** Like `describe`, but skips the tests on a machine without Prometheus. */
+export function describeWithPrometheus(name: string, body: () => void): void {
+  if (findMissingTools(["prometheus", "promtool"]).length === 0) {
+    describe(name, body);
+    return;
+  }
+  const reason = "needs prometheus and promtool, from Debian's package prometheus";
+  console.error(`SKIPPED: ${name}: ${reason}`);
+  describe.skip(`${name} (${reason})`, body);
+}
+
+/** The samples of one scrape by series, such as `name{label="value"}`. */
+export type Samples = ReadonlyMap<string, number>;
+
+/** Scrapes a target. As in Prometheus, `up` is 0 and the only sample if nobody listens. */
+export async function scrape(address: string): Promise<Samples> {
+  const response = await fetch(`http://${address}/metrics`, {
+    headers: { connection: "close" },
+  }).catch(() => null);
+  if (response === null) return new Map([["up", 0]]);
+  const lines = (await response.text()).matchAll(/^([a-z].*) (\S+)$/gmu);
+  return new Map([
+    ["up", 1],
+    ...Array.from(lines, ([, key, value]) => [key!, Number(value)] as const),
+  ]);
+}
