@@ -1,6 +1,7 @@
 /** Public API of `cli/`: functions that add the commands to a program. */
 export { registerBackup } from "./backup.ts";
 export { registerBlame } from "./blame.ts";
+export { registerCompletion } from "./completion.ts";
 export { registerDecrypt } from "./decrypt.ts";
 export { registerDoctor } from "./doctor.ts";
 export { addExamples } from "./examples.ts";

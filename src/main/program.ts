@@ -9,6 +9,7 @@ import {
   layOutHelp,
   registerBackup,
   registerBlame,
+  registerCompletion,
   registerDecrypt,
   registerDoctor,
   registerInspect,
@@ -54,6 +55,7 @@ export function createProgram(deps: ProgramDeps): Command {
   registerServingCommands(program, deps);
   registerStatus(program, deps);
   registerDataCommands(program, deps);
+  registerCompletion(program, deps);
   registerVersion(program, deps);
   return addExamples(
     program.helpCommand("help [command]", "print the options and examples of a command"),
