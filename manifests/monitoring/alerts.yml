@@ -254,7 +254,7 @@ groups:
           description: |-
             After that, new connections fail. Open ones stay, so the outage may come only with the next restart or election.
             First step: See which certificate ends, and when.
-              curl http://$ADMIN/commands/tls
+              curl -sS http://$ADMIN/commands/tls
             Runbook: ensemble runbook EnsembleCertificateExpires{{ with $labels.servers }} -s {{ . }}{{ end }}
       - alert: EnsembleCrlExpires
         expr: ensemble_tls_crl_left_seconds{job="ensemble"} < 6 * 3600
@@ -266,7 +266,7 @@ groups:
           description: |-
             After that, all new handshakes with certificates of its authority fail.
             First step: See which list ends, and when.
-              curl http://$ADMIN/commands/tls
+              curl -sS http://$ADMIN/commands/tls
             Runbook: ensemble runbook EnsembleCrlExpires{{ with $labels.servers }} -s {{ . }}{{ end }}
       - alert: EnsembleTlsFilesRefused
         expr: ensemble_tls_files_refused{job="ensemble"} == 1
@@ -278,7 +278,7 @@ groups:
           description: |-
             None yet. But the member may fail at its next start: do not restart it now.
             First step: Read the reason in the field `refusal`.
-              curl http://$ADMIN/commands/tls
+              curl -sS http://$ADMIN/commands/tls
             Runbook: ensemble runbook EnsembleTlsFilesRefused{{ with $labels.servers }} -s {{ . }}{{ end }}
       - alert: EnsembleLeftOpen
         expr: max by (ensemble, servers, code) (ensemble_safety_finding{job="ensemble",code!~".*_ends_soon"}) == 1 and max by (ensemble, servers, code) (ensemble_safety_finding{job="ensemble",code!~".*_ends_soon"} offset 1d) == 0
@@ -290,7 +290,7 @@ groups:
           description: |-
             Strangers may be able to read or change data, or to connect. The finding tells which.
             First step: Read the finding and its advice.
-              curl http://$ADMIN/commands/safety
+              curl -sS http://$ADMIN/commands/safety
             Runbook: ensemble runbook EnsembleLeftOpen{{ with $labels.servers }} -s {{ . }}{{ end }}
   - name: ensemble-archivers
     rules:
@@ -304,7 +304,7 @@ groups:
           description: |-
             Clients are not affected, but the newest changes have no backup. The archive gets a gap if the archiver stays away for longer than the leader's log reaches back.
             First step: Read the archiver's last error.
-              curl http://{{ $labels.instance }}/status
+              curl -sS http://{{ $labels.instance }}/status
             Runbook: ensemble runbook EnsembleNotArchived{{ with $labels.servers }} -s {{ . }}{{ end }}
       - alert: EnsembleArchiveNotVerified
         expr: ensemble_backup_drill_age_seconds{job="ensemble-archiver"} > 8 * 86400
@@ -316,7 +316,7 @@ groups:
           description: |-
             Nobody knows whether the archive can be restored.
             First step: Read the archiver's last error.
-              curl http://{{ $labels.instance }}/status
+              curl -sS http://{{ $labels.instance }}/status
             Runbook: ensemble runbook EnsembleArchiveNotVerified{{ with $labels.servers }} -s {{ . }}{{ end }}
   - name: ensemble-operators
     rules:
@@ -331,4 +331,4 @@ groups:
             Members keep serving. But that Ensemble is not scaled, healed or upgraded, and its certificates are not renewed.
             First step: Read the error. Its `key` names the Ensemble.
               kubectl logs -n {{ $labels.namespace }} {{ $labels.pod }} | grep 'Work failed' | tail
-            Runbook: ensemble runbook EnsembleOperatorFails{{ with $labels.servers }} -s {{ . }}{{ end }}
+            Runbook: ensemble runbook EnsembleOperatorFails{{ with $labels.pod }} --pod {{ . }}{{ end }}

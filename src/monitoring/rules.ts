@@ -71,10 +71,8 @@ function descriptionOf(alert: Alert, { ensemble }: Scope): string {
   const commands = (first?.[place] ?? []).map((command) =>
     fillVariables(command, values).replace(" -s $SERVERS", () => SERVERS_FLAG),
   );
-  const flags =
-    ensemble === null
-      ? SERVERS_FLAG
-      : ` --kubernetes ${ensemble.namespace}/${ensemble.name}${POD_FLAG}`;
+  const name = ensemble === null ? "" : ` --kubernetes ${ensemble.namespace}/${ensemble.name}`;
+  const flags = place === "machine" ? SERVERS_FLAG : `${name}${POD_FLAG}`;
   return [
     alert.impact,
     `First step: ${first?.text ?? ""}`,

@@ -13,4 +13,4 @@ groups:
             Members keep serving. But that Ensemble is not scaled, healed or upgraded, and its certificates are not renewed.
             First step: Read the error. Its `key` names the Ensemble.
               kubectl logs -n {{ $labels.namespace }} {{ $labels.pod }} | grep 'Work failed' | tail
-            Runbook: ensemble runbook EnsembleOperatorFails{{ with $labels.servers }} -s {{ . }}{{ end }}
+            Runbook: ensemble runbook EnsembleOperatorFails{{ with $labels.pod }} --pod {{ . }}{{ end }}

@@ -4,7 +4,7 @@ import { status } from "./steps.ts";
 
 const lastError: Step = {
   text: "Read the archiver's last error.",
-  machine: ["curl http://$ARCHIVER/status"],
+  machine: ["curl -sS http://$ARCHIVER/status"],
   kubernetes: ["kubectl describe ensemblebackupschedules -n $NS"],
 };
 

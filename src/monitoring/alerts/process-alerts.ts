@@ -23,7 +23,7 @@ const memoryRunsOut: Alert = {
   ],
   mitigation: [
     {
-      text: "Raise the limit first. The members restart one at a time.",
+      text: "Raise the limit first, here to 4Gi. The members restart one at a time.",
       kubernetes: [patchSpec({ resources: { limits: { memory: "4Gi" } } })],
     },
     {

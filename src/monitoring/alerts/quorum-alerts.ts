@@ -42,7 +42,7 @@ const noLeader: Alert = {
         "Most disks are lost (`too-few-whole-disks`): bring them back if you can. Otherwise " +
         "rebuild the ensemble from one survivor, which may lose the last writes. These commands " +
         "change nothing; they show what survives. " +
-        "docs/recovery.md has the further steps.",
+        "A server must be stopped for that. docs/recovery.md has the further steps.",
       machine: ["ensemble recover zoo.cfg"],
       kubernetes: ["kubectl get ensemble $NAME -n $NS -o jsonpath='{.status.members}'"],
     },

@@ -1,12 +1,11 @@
 /** Alerts about certificates and the safety report. */
 import type { Alert, Step } from "../alert.ts";
-import { shell } from "./steps.ts";
 
 /** Calls the admin server of the member. The image has Node.js, but no curl. */
 function askMember(command: string, pod = "$POD"): Omit<Step, "text"> {
   const script = `fetch("http://127.0.0.1:8080/commands/${command}").then(r=>r.text())`;
   return {
-    machine: [`curl http://$ADMIN/commands/${command}`],
+    machine: [`curl -sS http://$ADMIN/commands/${command}`],
     kubernetes: [`kubectl exec -n $NS ${pod} -- node -e '${script}.then(console.log)'`],
   };
 }
@@ -121,9 +120,8 @@ const leftOpen: Alert = {
     { text: "A setting has changed: undo the change, or follow the advice." },
     {
       text:
-        "A client has created open nodes: correct its ACLs. Then close the nodes, here those " +
-        "below `/app` for all but the user `app`.",
-      ...shell("setAcl -R /app sasl:app:cdrwa"),
+        "A client has created open nodes: ask its owner to correct its ACLs, and to close these " +
+        "nodes with `setAcl -R` in the shell.",
     },
     { text: "The change is wanted: silence the alert for a day." },
   ],

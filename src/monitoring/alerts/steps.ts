@@ -44,10 +44,10 @@ export function patchSpec(spec: object): string {
   return `kubectl patch ensemble $NAME -n $NS --type=merge -p '${JSON.stringify({ spec })}'`;
 }
 
-/** Applies a key that needs no restart. The step's text must tell to put it into the file. */
+/** Applies a key that needs no restart. On a machine, the reader has put it into the file. */
 export function setLive(key: string, value: number): Commands {
   return {
-    machine: [`curl -X POST -H 'Authorization: ip' http://$ADMIN/commands/reload`],
+    machine: [`curl -sS -X POST -H 'Authorization: ip' http://$ADMIN/commands/reload`],
     kubernetes: [patchSpec({ config: { [key]: String(value) } })],
   };
 }
@@ -83,8 +83,8 @@ export const lostNode: Step = {
 
 export const growVolume: Step = {
   text:
-    "The volume is too small: choose a larger size. The StorageClass must allow expansion. If " +
-    "the log has its own volume, raise `logVolume.size` instead.",
+    "The volume is too small: enlarge it, here to 20Gi. The StorageClass must allow expansion. " +
+    "If the log has its own volume, raise `logVolume.size` instead.",
   kubernetes: [patchSpec({ storage: { size: "20Gi" } })],
 };
 
@@ -102,7 +102,7 @@ export const makeSpace: Step = {
 
 export const moveLeader: Step = {
   text: "The member leads: hand the leadership over. Clients keep their connections.",
-  machine: ["curl -X POST -H 'Authorization: ip' http://$ADMIN/commands/transfer_leadership"],
+  machine: ["curl -sS -X POST -H 'Authorization: ip' http://$ADMIN/commands/transfer_leadership"],
   kubernetes: ["kubectl ensemble transfer-leader $NAME -n $NS"],
 };
 
