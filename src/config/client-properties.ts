@@ -65,7 +65,9 @@ export class ClientProperties {
 
   /** Returns a warning for each entry of the file that nobody has read. */
   unused(): string[] {
-    const unused = this.#entries.filter((entry) => entry.line > 0 && !this.#used.has(entry));
+    const own = this.#entries.filter(({ line }) => line > 0);
+    if (own.length === 0) return [`${this.#file}: the file has no entries`];
+    const unused = own.filter((entry) => !this.#used.has(entry));
     return unused.map(({ key, line }) => {
       const subject = usualKey.test(key) ? key : "this line";
       return `${this.#file}:${line}: ${subject} has no effect${this.#explain(key)}`;

@@ -68,6 +68,7 @@ test("each key without an effect is reported once, and no password", () => {
     "file:3: this line has no effect",
     "file:4: zookeeper.ssl.trustStore.location has no effect: zookeeper.client.secure is not true",
   ]);
+  expect(read([]).warnings).toEqual(["file: the file has no entries"]);
   const secure = read([trust], "--to-tls");
   expect(secure).toMatchObject({ tls: { ca: expect.stringContaining("BEGIN") }, warnings: [] });
   expect(secure.tls?.checkServerIdentity).toBeUndefined();
