@@ -1,17 +1,28 @@
 /** The shell's commands on an Ensemble server, and `mv` while another client writes. */
+import { dirname, join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { runCommand } from "../../src/cli/shell/run-command.ts";
 import { ShellSession } from "../../src/cli/shell/shell-session.ts";
 import { EnsembleClient, connect } from "../../src/client/index.ts";
-import { commandDeps } from "../cli/shell/support/command-deps.ts";
+import { commandDeps } from "../cli/support/command-deps.ts";
+import { ShellRun } from "../cli/shell/support/run-shell.ts";
 import { testShellOn } from "../cli/shell/support/shell-stories.ts";
-import { startLeader } from "./support/in-process-server.ts";
+import { startInProcess, startLeader } from "./support/in-process-server.ts";
 
 async function startServer(): Promise<string> {
   return `127.0.0.1:${await startLeader("admin.enableServer=false")}`;
 }
 
 testShellOn(startServer);
+
+test("blame finds a deletion by its path below the shell's chroot", async () => {
+  const { file, server } = await startInProcess("admin.enableServer=false");
+  const blame = `blame --json ${join(dirname(file), "data")} gone`;
+  const input = ["create /", "create /gone", "delete /gone", blame].join("\n");
+  const words = ["shell", "-s", `127.0.0.1:${server.clientPort}/app`, "-t", "40000"];
+  const { lines } = await new ShellRun(words, { input }).done;
+  expect(JSON.parse(lines.at(-1) ?? "")).toMatchObject({ path: "/app/gone", deletionCount: 1 });
+});
 
 /** A client that lets another one write just before each transaction that deletes. */
 class OvertakenClient extends EnsembleClient {

@@ -8,7 +8,7 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { registerShell } from "../../src/cli/index.ts";
 import type { ClientOptions, EnsembleClient } from "../../src/client/index.ts";
 import { nullLogger } from "../../src/observe/index.ts";
-import { commandDeps } from "../cli/shell/support/command-deps.ts";
+import { commandDeps } from "../cli/support/command-deps.ts";
 import { findFreePorts } from "../compat/support/ports.ts";
 import { TestAuthority } from "../support/certificates.ts";
 import { MountedSecret } from "../support/mounted-secret.ts";

@@ -38,6 +38,7 @@ const groups = {
     config: "print the members of the ensemble",
     reconfig: "change the members of the ensemble: add and remove some, or replace all",
     sync: "wait until the server has caught up with the leader",
+    blame: "find out who deleted a node, from an archive or a server's dataDir",
   },
   Session: {
     cd: "go to the node at which relative paths begin",

@@ -2,6 +2,7 @@
 import { nearestName } from "../../base/index.ts";
 import { CommandError } from "../output/command-error.ts";
 import { addauth } from "./addauth.ts";
+import { blame } from "./blame.ts";
 import { listCommands, summaries } from "./command-list.ts";
 import type { CommandName, CommandSummary } from "./command-list.ts";
 import { config } from "./config.ts";
@@ -55,7 +56,7 @@ const help: ShellCommand = {
 const commands: Readonly<Record<CommandName, ShellCommand>> = {
   ...{ ls, tree, find, get, stat, diff, getAcl, getAllChildrenNumber, getEphemerals, listquota },
   ...{ create, set, edit, cp, mv, delete: deleteNode, deleteall, setAcl, setquota, delquota },
-  ...{ watch, addWatch, removewatches, printwatches, config, reconfig, sync },
+  ...{ watch, addWatch, removewatches, printwatches, config, reconfig, sync, blame },
   ...{ cd, pwd, addauth, whoami, connect, close, history, redo, version, help, quit },
 };
 

@@ -28,7 +28,7 @@ export const find: ShellCommand = {
     { name: "--owner", value: "id", text: "the node belongs to this session" },
     { name: "--sort", value: [...orders.keys()].join("|"), text: "the largest or oldest first" },
     { name: "--limit", value: "count", text: "print only the first nodes" },
-    { name: "-l", text: "print a table also into a pipe, which otherwise gets only the paths" },
+    { name: "-l", text: "print a table into a pipe too, not only the paths" },
   ],
   words: ["[path]"],
   isStrict: true,

@@ -52,12 +52,16 @@ export const dryRunFlag: ShellFlag = {
   text: "print what would be done, and change nothing",
 };
 
+/** A usage leaves a longer list of flags to the help. */
+const FLAGS_WIDTH_MAX = 85;
+
 /** Returns the usage of a command, for example "get [-s] [-w] path". */
 export function usageOf({ name, flags = [], words = [], rest }: ShellCommand): string {
   const flagTexts = flags.map((flag) => {
     return flag.value === undefined ? `[${flag.name}]` : `[${flag.name} ${flag.value}]`;
   });
-  return [name, ...flagTexts, ...words, ...(rest === undefined ? [] : [`[-- ${rest}]`])].join(" ");
+  const shown = flagTexts.join(" ").length > FLAGS_WIDTH_MAX ? ["[flags]"] : flagTexts;
+  return [name, ...shown, ...words, ...(rest === undefined ? [] : [`[-- ${rest}]`])].join(" ");
 }
 
 /** Returns the word at `index`, which the command's definition requires. */

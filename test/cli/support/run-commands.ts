@@ -1,8 +1,8 @@
 /** Runs commands in the process of the test, and collects what they print. */
-import { PassThrough, Writable } from "node:stream";
+import { Writable } from "node:stream";
 import { Command } from "commander";
 import type { CommandDeps } from "../../../src/cli/index.ts";
-import { systemClock } from "../../../src/main/system-clock.ts";
+import { commandDeps } from "./command-deps.ts";
 
 export type Register = (program: Command, deps: CommandDeps) => void;
 
@@ -23,16 +23,12 @@ export async function runCommands(
 ): Promise<CommandResult> {
   const [lines, remarks]: [string[], string[]] = [[], []];
   let exitCode = 0;
-  const deps: CommandDeps = {
-    stdin: new PassThrough(),
+  const deps = commandDeps({
     stdout: collectInto(lines),
     stderr: collectInto(remarks),
-    env: {},
-    clock: systemClock,
-    onStopSignal: () => undefined,
     setExitCode: (code) => (exitCode = code),
     ...given,
-  };
+  });
   const program = new Command("ensemble")
     .exitOverride()
     .configureOutput({ writeErr: (text) => deps.stderr.write(text) });

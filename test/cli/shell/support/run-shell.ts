@@ -3,7 +3,7 @@ import { Readable, Writable } from "node:stream";
 import { Command } from "commander";
 import { registerShell } from "../../../../src/cli/index.ts";
 import { exitCodeOf } from "../../../../src/main/exit-code.ts";
-import { commandDeps } from "./command-deps.ts";
+import { commandDeps } from "../../support/command-deps.ts";
 
 export interface ShellOptions {
   readonly input?: string | Buffer | Readable;

@@ -13,7 +13,7 @@ import {
 } from "../../../../src/wire/index.ts";
 import { FakeTimers } from "../../../client/support/fake-timers.ts";
 import { FakeTransport } from "../../../client/support/fake-transport.ts";
-import { commandDeps } from "./command-deps.ts";
+import { commandDeps } from "../../support/command-deps.ts";
 import { int, reply, statBytes, text } from "../../../client/support/server-bytes.ts";
 
 /** A shell for which the test plays the servers. */
