@@ -4,6 +4,8 @@
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
+import { registerInspect } from "../../src/cli/index.ts";
+import { runCommands } from "../cli/support/run-commands.ts";
 import { removeUnfinishedSnapshot } from "./support/apache-snapshots.ts";
 import { installApacheZooKeeper } from "./support/apache-zookeeper.ts";
 import { busyTreeConfig, writeRound } from "./support/busy-tree.ts";
@@ -77,8 +79,9 @@ await describeWithPeers("inspect and ZooKeeper's tools", [installApacheZooKeeper
         expect(lines.at(-1)).toMatch(new RegExp(`^${count} transactions, up to`, "u"));
         expect(lines).toHaveLength(Number(count) + 1);
       }
-      const verified = await inspect("verify", join(folder, ".."));
-      expect(verified.filter((line) => line.startsWith("warning"))).toEqual([]);
+      const verify = ["inspect", "verify", join(folder, "..")];
+      const verified = await runCommands([registerInspect], verify);
+      expect(verified).toMatchObject({ remarks: [], error: undefined });
     },
   );
 });

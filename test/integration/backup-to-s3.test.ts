@@ -86,7 +86,7 @@ test(
     for (const { content } of s3.objects.values()) expect(content.includes("secret")).toBe(false);
     const blind = await run("backup", "verify", archive);
     expect(blind.output).toContain("is encrypted: expected the private key of x25519:");
-    expect(blind.exitCode).toBe(1);
+    expect(blind.exitCode).toBe(2);
     const verify = await run("backup", "verify", archive, "--identity", "private.pem");
     expect(verify.output).toMatch(/^[^\n]+: good\n$/u);
     const drill = await run("backup", "drill", archive, "--identity", "private.pem");

@@ -83,5 +83,5 @@ test("--once uses identities from files, and leaves its conflicts in the status"
 });
 
 test("the help has an example", async () => {
-  expect(await run(0, "start", "--help")).toContain("Example:\n  ensemble mirror start ");
+  expect(await run(0, "start", "--help")).toContain("\n  ensemble mirror start east1");
 });

@@ -138,10 +138,11 @@ describe("ensemble up", () => {
     ["a bad option", YAML, ["--client-port-base", "x"], "Expected a port, 0 to 65535."],
     ["no folder", YAML, ["--data-dir", ""], "Expected a folder."],
     ["a file in the way", YAML, ["--data-dir", "e.yaml/data"], /Cannot create .*: a file exists/u],
-  ])("refuses %s with a one-line error", async (_, yaml, flags, message) => {
+  ])("refuses %s with a one-line error", async (what, yaml, flags, message) => {
     const folder = yaml === null ? temporaryFolder() : folderWith(yaml);
     const run = CommandRun.up(folder, ...flags);
-    expect(await run.exit).toBe(1);
+    const isUsage = what === "a bad option" || what === "no folder";
+    expect(await run.exit).toBe(isUsage ? 2 : 1);
     expect(run.output.trimEnd()).toMatch(message);
     expect(run.output).toMatch(/^ensemble: .+\n$/u);
     expect(readdirSync(folder)).toEqual(yaml === null ? [] : ["e.yaml"]);
