@@ -68,5 +68,5 @@ test("the doctor names ZooKeeper's mistakes, and says what ZooKeeper does not te
   await Promise.all(clients.map((client) => client.close()));
   await group.kill([1, 2]);
   await expect.poll(async () => (await byAdmin()).exitCode, { timeout: 60_000 }).toBe(4);
-  expect((await byAdmin()).findings("service")[0]).toMatch(/no quorum. Running: 1 of 3 voters/u);
+  expect((await byAdmin()).findings("service")[0]).toMatch(/no quorum. 1 of 3 voters answered/u);
 });

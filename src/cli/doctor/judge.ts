@@ -1,5 +1,6 @@
 /** Runs the checks on the facts, and makes one report of their outcomes. It does no I/O. */
 import { ExitCode } from "../output/command-error.ts";
+import { withAbsentMembers } from "./absent-servers.ts";
 import type { Check, Finding, Gap, Outcome } from "./check.ts";
 import { CHECK_NAMES } from "./check-names.ts";
 import { clocks } from "./checks/clocks.ts";
@@ -47,7 +48,8 @@ const checks: readonly Check[] = [
 ];
 
 /** @param chosen - the names of the checks to run, besides `service`. */
-export function judge(facts: Facts, chosen: readonly string[] = CHECK_NAMES): Report {
+export function judge(gathered: Facts, chosen: readonly string[] = CHECK_NAMES): Report {
+  const facts = withAbsentMembers(gathered);
   const results = checks.map((check) =>
     resultOf(check, check === service || chosen.includes(check.name) ? check.run(facts) : null),
   );
@@ -59,7 +61,7 @@ export function judge(facts: Facts, chosen: readonly string[] = CHECK_NAMES): Re
     state: isDown(facts) ? "down" : worst,
     errors,
     warnings,
-    examined: [facts.file ?? [], ...facts.servers].flat().map(({ name }) => name),
+    examined: [gathered.file ?? [], ...gathered.servers].flat().map(({ name }) => name),
     checks: results,
   };
 }

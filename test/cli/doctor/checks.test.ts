@@ -99,6 +99,7 @@ const broken: Record<string, readonly (readonly [Facts, RegExp])[]> = {
     [syncs(100, 5, 900, 501), /^error zk2/u],
     [syncs(5000, 25, 90, null), /^warning zk2: The average sync of the log takes 25 ms/u],
     [syncs(5000, 2, 3900, null), /^warning zk2: The slowest sync of the log took 3.9 s/u],
+    [syncs(20, 80, 90, 90), /^warning zk2: The average sync of the log takes 80 ms/u],
     [syncs(2, 3000, 3100, 3100), /^error zk2: The average/u],
   ],
   "unsafe-settings": [
@@ -271,6 +272,16 @@ test("no check passes while one server tells nothing", () => {
   const report = judge(running({ 2: Object.fromEntries(facts.map((key) => [key, unknown])) }));
   expect(report.checks.slice(1)).toMatchObject(
     CHECK_NAMES.map(() => ({ status: "notChecked", notChecked: [{ servers: ["zk2"] }] })),
+  );
+});
+
+test("no check passes on one server of three", () => {
+  const facts = running();
+  const { checks } = judge({ ...facts, servers: facts.servers.slice(2) });
+  expect(checks).toMatchObject(
+    ["service", ...CHECK_NAMES].map(() => ({
+      notChecked: [{ servers: ["server 1", "server 2"] }],
+    })),
   );
 });
 

@@ -43,7 +43,7 @@ test("a lost quorum is the first line, whatever checks are chosen", () => {
   const lines = textOf(facts, false, ["clocks"]);
   expect(lines.slice(0, 2)).toEqual([
     "✗ error  service  the ensemble",
-    "    The ensemble does not serve: it has no quorum. Running: 1 of 3 voters.",
+    "    The ensemble does not serve: it has no quorum. 1 of 3 voters answered.",
   ]);
   expect(lines.at(-1)).toMatch(/^DOWN: 4 errors.* 14 skipped/u);
   expect(textOf(running({ all: dead }))[1]).toBe("    The ensemble is down: no server answers.");

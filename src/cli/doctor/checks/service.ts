@@ -1,6 +1,6 @@
 /** Finds an ensemble that does not serve, and members that are down. It always runs, and first. */
 import { problemOfCause, rankOf, stepFor } from "../../status/problems.ts";
-import { Missing } from "../facts.ts";
+import { UNADDRESSED } from "../absent-servers.ts";
 import type { Facts, ServerFacts } from "../facts.ts";
 import { error, gap, optional } from "../check.ts";
 import type { Check, Outcome } from "../check.ts";
@@ -11,11 +11,6 @@ export const service: Check = {
   good: "the file can be used, and all servers that were asked serve",
   run: (facts) => [...judgeEnsemble(facts), ...judgeFile(facts), ...facts.servers.flatMap(judge)],
 };
-
-export const UNADDRESSED = new Missing(
-  "the list of members has no client port for it",
-  "name all servers with --server",
-);
 
 /** Whether servers were asked, and none of them accepts writes. */
 export function isDown({ servers }: Facts): boolean {
@@ -34,14 +29,20 @@ function judgeEnsemble(facts: Facts): Outcome[] {
     return [error([], "The ensemble is down: no server answers", cure)];
   }
   const members = running.map((server) => optional(server.members)).find(Boolean);
-  const count = members
-    ? `${running.length} of ${votersOf(members).length} voters`
-    : `${running.length} of ${facts.servers.length} servers that were asked`;
+  const voters = members ? votersOf(members) : null;
+  const others = running.filter(({ id }) => id !== null && voters?.includes(id) === false);
+  const count = `${running.length - others.length} of ${voters?.length ?? facts.servers.length}`;
   const cure =
     running.length < facts.servers.length
-      ? "Start the servers that do not answer: a majority of the voters must run"
+      ? "Start the servers that are down: a majority of the voters must run"
       : "A majority of the voters must run and reach each other: see names, ids, lists and ports";
-  return [error([], `The ensemble does not serve: it has no quorum. Running: ${count}`, cure)];
+  return [
+    error(
+      [],
+      `The ensemble does not serve: it has no quorum. ${count} ${voters ? "voters" : "servers"} answered`,
+      cure,
+    ),
+  ];
 }
 
 function judgeFile({ file }: Facts): Outcome[] {

@@ -54,7 +54,7 @@ function judgeNode(node: LargeNode, limit: number, isLimitKnown: boolean): Outco
       : `The list of ${formatCount(children)} children of ${path}`;
   const name = isLimitKnown ? "jute.maxbuffer" : "the default jute.maxbuffer";
   const share = `${Math.floor((bytes / limit) * 100)} % of ${name}`;
-  const problem = `${what} has ${formatBytes(bytes)}, ${share}. Above it, clients are disconnected`;
+  const problem = `${what} has ${formatBytes(bytes)}, ${share}. That limit disconnects clients`;
   const cure =
     kind === "data"
       ? "Split the data, or raise jute.maxbuffer on all servers and clients"

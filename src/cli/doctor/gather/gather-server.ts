@@ -7,11 +7,11 @@ import { askServer } from "../../members/ask-word.ts";
 import { identifyServer } from "../../members/identify-server.ts";
 import { numberOf, parseConf } from "../../members/parse-words.ts";
 import type { ServerReport } from "../../members/parse-words.ts";
+import { absentServer } from "../absent-servers.ts";
 import { optional } from "../check.ts";
 import { MONITORING_WORDS } from "../checks/monitoring.ts";
-import { UNADDRESSED } from "../checks/service.ts";
 import { Missing } from "../facts.ts";
-import type { Known, ServerFacts, ServerState, Settings } from "../facts.ts";
+import type { Known, ServerFacts, Settings } from "../facts.ts";
 import { isOn, metricsEndpointOf } from "../settings.ts";
 import { askClients, askClock, askMetrics } from "./ask-figures.ts";
 import { askEnsembleInside, askZooKeeperInside } from "./ask-inside.ts";
@@ -20,19 +20,18 @@ import { NOT_CHOSEN } from "./gather-options.ts";
 import type { GatherOptions, Target } from "./gather-options.ts";
 import { NOT_SERVING, Questions, textsOf } from "./questions.ts";
 
-const SILENT = new Missing("the server does not answer", "bring it back first");
 const NO_LIST = new Missing("the server does not tell its list", "allow the word 'conf'");
 const NO_FIGURE = new Missing("its answer lacks the figure", "use ZooKeeper 3.5 or later");
 
 export async function gatherServer(target: Target, given: GatherOptions): Promise<ServerFacts> {
   const { address, tls = given.access.tls } = target;
   const options = { ...given, access: { ...given.access, tls } };
-  if (address === null) return nothingOf(target, { kind: "unaddressed" }, UNADDRESSED);
+  if (address === null) return absentServer(target, { kind: "unaddressed" });
   const answer = await askServer(address, options.access);
   if (answer.ok) return askAll({ ...target, address }, answer.value, options);
   const assumed = target.isPortAssumed === true ? " (the list has no client port for it)" : "";
   const message = answer.message + assumed;
-  return nothingOf(target, { kind: "silent", code: answer.code, message }, SILENT);
+  return absentServer(target, { kind: "silent", code: answer.code, message });
 }
 
 async function askAll(
@@ -139,15 +138,4 @@ async function findClosedMetricsPort(host: string, settings: Settings): Promise<
   const port = metricsEndpointOf(settings)?.port ?? 0;
   const isValid = Number.isInteger(port) && port > 0 && port < 2 ** 16;
   return isValid && (await probePort(host, port)) !== "open" ? port : null;
-}
-
-function nothingOf(target: Target, state: ServerState, missing: Missing): ServerFacts {
-  const { name, id, placement, isForeign = false } = target;
-  return {
-    ...{ name, id, placement, isForeign, state },
-    ...{ reachedAt: [], residentBytes: null, closedMetricsPort: null },
-    ...{ members: missing, settings: missing, host: missing, folders: missing, syncs: missing },
-    ...{ connections: missing, openFiles: missing, heapLimitBytes: missing, pauseMs: missing },
-    ...{ clock: missing, clockJumpMs: missing, refusedWords: missing },
-  };
 }

@@ -1,0 +1,40 @@
+/** The facts of servers that tell nothing: they do not answer, or their address is not known. */
+import { optional } from "./check.ts";
+import { Missing } from "./facts.ts";
+import type { Facts, ServerFacts, ServerState } from "./facts.ts";
+
+export const UNADDRESSED = new Missing(
+  "its client port is not known",
+  "name all servers with --server",
+);
+const SILENT = new Missing("the server does not answer", "bring it back first");
+
+type Identity = Pick<ServerFacts, "name" | "id" | "placement"> & { readonly isForeign?: boolean };
+
+export function absentServer(
+  { name, id, placement, isForeign = false }: Identity,
+  state: Exclude<ServerState, { kind: "answers" }>,
+): ServerFacts {
+  const missing = state.kind === "silent" ? SILENT : UNADDRESSED;
+  return {
+    ...{ name, id, placement, isForeign, state },
+    ...{ reachedAt: [], residentBytes: null, closedMetricsPort: null },
+    ...{ members: missing, settings: missing, host: missing, folders: missing, syncs: missing },
+    ...{ connections: missing, openFiles: missing, heapLimitBytes: missing, pauseMs: missing },
+    ...{ clock: missing, clockJumpMs: missing, refusedWords: missing },
+  };
+}
+
+/** Adds the members that were not asked, so that no check passes on a part of the ensemble. */
+export function withAbsentMembers(facts: Facts): Facts {
+  const own = facts.servers.filter(({ isForeign }) => !isForeign);
+  const listed = new Set(
+    own.flatMap(({ members }) => [...(optional(members)?.servers.keys() ?? [])]),
+  );
+  // If there are enough servers, a missing id is an unknown or a wrong one.
+  if (own.length >= listed.size) return facts;
+  const absent = Array.from(listed, Number)
+    .filter((id) => !own.some((server) => server.id === id))
+    .map((id) => absentServer({ name: `server ${id}`, id }, { kind: "unaddressed" }));
+  return { ...facts, servers: [...facts.servers, ...absent] };
+}
