@@ -82,7 +82,8 @@ export function probePort(host: string, port: number): Promise<PortState> {
   const { promise, resolve } = Promise.withResolvers<PortState>();
   const socket = connect({ host, port, timeout: CONNECT_MS_MAX });
   socket.once("connect", () => resolve("open"));
-  socket.once("timeout", () => resolve("unreachable"));
+  // After a pause of this process, timers run before the news of a connection.
+  socket.once("timeout", () => setImmediate(resolve, "unreachable"));
   socket.on("error", (error) => {
     resolve(errnoOf(error) === "ECONNREFUSED" ? "refused" : "unreachable");
   });
