@@ -74,13 +74,12 @@ async function readBase(store: ArchiveStore, base: Manifest): Promise<TreeRecove
   const loading = recovery.beginSnapshot();
   const decoder = new SnapshotFileDecoder(loading.sink);
   try {
-    await pipeline(
-      checked(store, base.snapshot),
-      createZstdDecompress(),
-      async (chunks: AsyncIterable<Buffer>) => {
-        for await (const chunk of chunks) decoder.push(chunk);
-      },
-    );
+    const unpacked = createZstdDecompress();
+    await pipeline(checked(store, base.snapshot), unpacked, async () => {
+      // On Node.js 22 the output ends before the input, and a destroyed stream would fail the rest.
+      const chunks: AsyncIterable<Buffer> = unpacked.iterator({ destroyOnReturn: false });
+      for await (const chunk of chunks) decoder.push(chunk);
+    });
     decoder.end();
     loading.finish(base.zxid, null);
   } catch (error) {
