@@ -21,20 +21,20 @@ const bodies = Array.from({ length: 1000 }, (_, index) => {
 });
 
 function microsPerSecond(readsPerSecond: number, isAsked: boolean): number {
-  let second = 0;
-  let index = 0;
-  const monotonicMs = (): number => 1000 * (second + index / readsPerSecond);
-  const traffic = new Traffic({ monotonicMs, wallMs: Date.now });
+  let nowMs = 0;
+  const traffic = new Traffic({ monotonicMs: () => nowMs, wallMs: Date.now });
   const reader = new JuteReader();
   const costs: number[] = [];
-  for (; second < SECONDS; second++) {
+  for (let second = 0; second < SECONDS; second++) {
     const before = process.cpuUsage();
-    for (index = 0; index < readsPerSecond; index++) {
+    for (let index = 0; index < readsPerSecond; index++) {
       if (!traffic.picksRead(REPLY_BYTES)) continue;
+      nowMs = 1000 * (second + index / readsPerSecond);
       const body = bodies[index % bodies.length]!;
       reader.reset(body, 0, body.length);
       traffic.countRead(sources[index % sources.length]!, OpCode.getData, reader, REPLY_BYTES);
     }
+    nowMs = 1000 * (second + 1);
     if (isAsked) traffic.report();
     const { user, system } = process.cpuUsage(before);
     costs.push(user + system);

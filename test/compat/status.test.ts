@@ -44,7 +44,10 @@ await describeWithPeers("Looking at ZooKeeper's servers", [installApacheZooKeepe
       state: "well",
       leader: await group.leader(),
       members: group.ids.map((id) => ({ id, name: group.addressOf(id), lag: 0 })),
-      unknown: ["latencies of server 2, server 3: 'mntr' is not in 4lw.commands.whitelist"],
+      unknown: [
+        expect.stringContaining("the disks of server 1, server 2, server 3"),
+        "latencies of server 2, server 3: 'mntr' is not in 4lw.commands.whitelist",
+      ],
     });
   });
 

@@ -4,6 +4,7 @@ import { once } from "node:events";
 import { appendFile } from "node:fs/promises";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { explainNoServer } from "../../src/cli/access/explain-no-server.ts";
+import { askServer } from "../../src/cli/members/ask-word.ts";
 import { findMembers } from "../../src/cli/members/find-members.ts";
 import type { Members } from "../../src/cli/members/member.ts";
 import { gatherStatus } from "../../src/cli/status/gather-status.ts";
@@ -15,6 +16,7 @@ import { askAdminJson } from "../compat/support/admin-client.ts";
 import { findFreePorts } from "../compat/support/ports.ts";
 import { connect } from "../support/strict-client.ts";
 import { CommandRun } from "./support/command-run.ts";
+import { startLeader } from "./support/in-process-server.ts";
 import { TestEnsemble, eventually } from "./support/test-ensemble.ts";
 
 const patient = { timeoutMs: 30_000 };
@@ -25,7 +27,7 @@ let members: Members;
 
 beforeAll(async () => {
   // No election starts by itself, however busy the machine is.
-  const config = { syncLimit: 600, "4lw.commands.whitelist": "conf", "admin.enableServer": true };
+  const config = { syncLimit: 600, "4lw.commands.whitelist": "srvr", "admin.enableServer": true };
   ensemble = await TestEnsemble.layOut(3, config, []);
   adminPorts = await findFreePorts(3);
   for (const id of ensemble.ids) {
@@ -67,6 +69,18 @@ test("status finds all servers from one, and ends with 0 when they are well", as
     // `mntr` is not allowed, so the latencies come from the admin ports.
     unknown: [],
   });
+});
+
+test("srvr more lists the members only to callers that could read them anyway", async () => {
+  const configOf = async (settings: string) => {
+    const port = await startLeader(`admin.enableServer=false\n${settings}`);
+    const answer = await askServer({ host: "127.0.0.1", port }, patient);
+    return answer.ok ? answer.value.config?.servers.size : answer;
+  };
+  const closed = "enforce.auth.enabled=true\nenforce.auth.schemes=digest\n";
+  expect(await configOf("")).toBe(1);
+  expect(await configOf(closed)).toBeUndefined();
+  expect(await configOf(`${closed}4lw.commands.whitelist=conf`)).toBe(1);
 });
 
 test("traffic counts exactly, also behind a worker", async () => {

@@ -1,6 +1,7 @@
 /** Reads a server's metrics: with `mntr` or, if that word is not allowed, from the admin server. */
 import type { ServerAddress } from "../../client/index.ts";
 import { askAdmin } from "./ask-admin.ts";
+import type { AdminBody } from "./ask-admin.ts";
 import { askWord } from "./ask-word.ts";
 import type { AdminAddress, Answer, AskOptions } from "./member.ts";
 import { numberOf, parseMntr } from "./parse-words.ts";
@@ -17,9 +18,12 @@ export async function askMonitor(
   if (word.ok) return { ok: true, value: parseMntr(word.value) };
   if (word.code !== "notAllowed" || admin === null) return word;
   const answer = await askAdmin(admin, "monitor", options);
-  if (!answer.ok) return word;
-  const entries = Object.entries(answer.value);
-  return { ok: true, value: new Map(entries.map(([name, value]) => [name, String(value)])) };
+  return answer.ok ? { ok: true, value: monitorOf(answer.value) } : word;
+}
+
+/** Returns the fields of an admin command's answer as metrics. */
+export function monitorOf(body: AdminBody): Monitor {
+  return new Map(Object.entries(body).map(([name, value]) => [name, String(value)]));
 }
 
 /** Returns a summary's 99th percentile, under the name of either metrics provider. */

@@ -1,9 +1,10 @@
 /** Turns the options of a command into the servers that it looks at. */
-import { parseConnectString } from "../../client/index.ts";
+import { ZkError, parseConnectString } from "../../client/index.ts";
 import { readAccess } from "../access/read-access.ts";
 import type { ServerFlags } from "../access/server-options.ts";
 import { readMs, wrongValue } from "../option-values.ts";
 import type { CommandDeps } from "../output/command-deps.ts";
+import { CommandError } from "../output/command-error.ts";
 import { findMembers } from "./find-members.ts";
 import type { Member, Members, Target } from "./member.ts";
 
@@ -19,7 +20,7 @@ export function targetByFlags(
   flags: MemberFlags,
   { env, clock }: Pick<CommandDeps, "env" | "clock">,
 ): Target {
-  parseConnectString(flags.server);
+  checkServers(flags.server);
   const adminPort = flags.adminPort === undefined ? null : readAdminPort(flags.adminPort);
   const options = {
     ...readAccess(flags, env),
@@ -40,6 +41,16 @@ export function targetByFlags(
     return known;
   };
   return { find, options, doctor: `ensemble doctor -s ${flags.server}` };
+}
+
+/** A mistake must not end with code 1, which `status` has for a degraded ensemble. */
+function checkServers(text: string): void {
+  try {
+    parseConnectString(text);
+  } catch (error) {
+    if (!(error instanceof ZkError)) throw error;
+    throw new CommandError("usage", error.message, { cause: error });
+  }
 }
 
 function readAdminPort(text: string): number {

@@ -33,7 +33,7 @@ export interface ServerReport {
   readonly causes: readonly Cause[];
   /** On a leader: the learners that are in sync, and the last zxid that each has confirmed. */
   readonly learners: ReadonlyMap<number, bigint>;
-  /** Only if the server allows `conf`. */
+  /** Only if the caller may read it. */
   readonly config: QuorumConfig | null;
 }
 
@@ -43,7 +43,7 @@ export function parseSrvr(text: string): ServerReport | null {
     Array.from(text.matchAll(new RegExp(`^${name}: ${value}$`, "gmu")), (match) => match.slice(1));
   const one = (name: string, value?: string): string | null => all(name, value)[0]?.[0] ?? null;
   const count = (name: string): number | null => numberOf(one(name, "(\\d+)"));
-  const mode = MODES.find((each) => each === one("Mode")) ?? null;
+  const mode = modeOf(one("Mode"));
   if (mode === null && !text.includes("not currently serving")) return null;
   const zxid = one("Zxid", "(0x[0-9a-f]{1,16})");
   const [adminPort, scheme] = all("Admin port", "(\\d{1,5}) (https?)")[0] ?? [];
@@ -65,6 +65,11 @@ export function parseSrvr(text: string): ServerReport | null {
     learners: new Map(learners.map(([id, acked = ""]) => [Number(id), BigInt(acked)])),
     config: parseMembership(all("Member").join("\n")),
   };
+}
+
+/** Returns the mode with this name, or null. */
+export function modeOf(name: unknown): Mode | null {
+  return MODES.find((mode) => mode === name) ?? null;
 }
 
 /** Returns the values of `mntr` by their names, without the prefix `zk_`. */

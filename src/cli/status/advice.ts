@@ -25,8 +25,7 @@ export function adviseOn(
     stepFor(member.problem, nameOf(member)),
   );
   if (areOthersUnknown || steps.length === 0) {
-    const more = "name all servers: -s host1:2181,host2:2181,host3:2181";
-    return [...steps, steps.length === 0 ? more : `if that is the wrong address, ${more}`];
+    return [...steps, "to see the other servers, name all: -s host1:2181,host2:2181,host3:2181"];
   }
   return [...steps, `if the cause stays unclear, run '${doctor}'`];
 }
@@ -45,6 +44,8 @@ export function listUnknown(
     if (look.monitor?.ok === false) note(`latencies of %: ${look.monitor.message}`, member);
     if (report?.mode === null && !report.hasDetails) {
       note("the cause on %: ZooKeeper tells it only in its log", member);
+    } else if (report?.hasDetails === false) {
+      note("the disks of %: ZooKeeper does not report a full or stalled disk", member);
     }
     if (report === undefined && member.problem === null) {
       note("details of %: not reachable from here, but in sync with the leader", member);

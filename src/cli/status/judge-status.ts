@@ -12,7 +12,9 @@ import type { MemberStatus, Status } from "./status-result.ts";
 export function judgeStatus(observation: Observation, doctor: string): Status {
   const { looks, config } = observation;
   const members = looks.map((look) => describeMember(look, observation));
-  const voters = members.filter(({ votes, problem }) => votes && problem !== "otherEnsemble");
+  const voters = members.filter(
+    ({ votes, problem }) => votes && (config !== null || problem !== "otherEnsemble"),
+  );
   const margin = (isUp: (member: MemberStatus) => boolean): number =>
     failuresToStop(
       voters.map((member) => ({ id: member.id, isUp: isUp(member) })),
@@ -65,10 +67,12 @@ function conclude(
   }
   const isUnsure = some(({ votes, inSync: own }) => votes && own === null);
   const isListKnown = observation.config !== null || isStandalone;
-  if (head === undefined && isListKnown && !isUnsure) {
+  // Without writes there is no session that could read the list. Three servers are likely all.
+  const isListWhole = isListKnown || members.length >= 3;
+  if (head === undefined && isListWhole && !isUnsure) {
     return ["down", "takes no writes: its leader does not answer"];
   }
-  if (!mayWrite && isListKnown) {
+  if (!mayWrite && isListWhole) {
     return ["down", isStandalone ? "takes no writes" : `takes no writes: only ${share}`];
   }
   if (some(({ problem }) => problem === "otherEnsemble")) {

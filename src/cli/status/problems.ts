@@ -26,7 +26,7 @@ const wordings = {
   diskFull: ["disk full", (who) => `make space on the disk of ${who}; it continues by itself`],
   diskStalled: [
     "disk stalled",
-    (who) => `check the disk of ${who} ('iostat -x 1', 'dmesg'); it continues when the disk does`,
+    (who) => `check the disk of ${who} with 'iostat -x 1' and 'dmesg', or replace it`,
   ],
   portTaken: [
     "port taken",

@@ -3,6 +3,7 @@
  * `close` gives the terminal back as it was.
  */
 import { ReadStream } from "node:tty";
+import { stripVTControlCharacters } from "node:util";
 import type { CommandDeps } from "../output/command-deps.ts";
 
 /** The second screen, no cursor, and no wrapping of long lines; then the opposite. */
@@ -41,12 +42,19 @@ export class FullScreen {
 
   /** Replaces the screen's content in one write, so that it does not flicker. */
   draw(lines: readonly string[]): void {
-    const shown = lines.slice(0, this.rows).map((line) => CLEAR_LINE + line);
+    const shown = lines.slice(0, this.rows).map((line) => CLEAR_LINE + this.#fit(line));
     this.#stdout.write(HOME + shown.join("\r\n") + CLEAR_BELOW);
   }
 
   close(): void {
     this.#keyboard?.off("data", this.#onKeys).setRawMode(false).pause();
     this.#stdout.off("resize", this.#onResize).write(LEAVE);
+  }
+
+  /** Cuts a line that is too long; it loses its colours. */
+  #fit(line: string): string {
+    const { columns = 0 } = this.#stdout;
+    const text = stripVTControlCharacters(line);
+    return columns > 0 && text.length > columns ? `${text.slice(0, columns - 1)}…` : line;
   }
 }

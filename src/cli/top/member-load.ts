@@ -29,7 +29,7 @@ export function loadOfMember(interval: Interval): MemberLoad {
     return growth === null ? null : growth.count / secondsOf(interval);
   };
   const [reads, writes] = [perSecond("readlatency"), perSecond("updatelatency")];
-  const received = (after.report.received ?? 0) - (interval.before.report.received ?? 0);
+  const received = (after.report.received ?? 0) - (interval.before.report.received ?? Infinity);
   const packets = Math.max(0, received) / secondsOf(interval);
   const requests = reads === null || writes === null ? packets : reads + writes;
   return {

@@ -72,7 +72,7 @@ async function startMeasuring(
   return async () => {
     await delay(PERIOD_MS);
     const earlier = last;
-    last = await sampleLoad(await find(), options, clock);
+    last = await sampleLoad(await find(), options, clock, earlier);
     return sumLoad(earlier, last);
   };
 }

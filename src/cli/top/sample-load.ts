@@ -6,12 +6,12 @@ import type { Clock } from "../../base/index.ts";
 import type { ServerAddress } from "../../client/index.ts";
 import { formatServer } from "../../client/index.ts";
 import { adminOf, askAdmin } from "../members/ask-admin.ts";
-import { askMonitor } from "../members/ask-monitor.ts";
+import { askMonitor, monitorOf } from "../members/ask-monitor.ts";
 import type { Monitor } from "../members/ask-monitor.ts";
 import { askServer, askWord } from "../members/ask-word.ts";
 import { failure, optionsOf } from "../members/member.ts";
 import type { AdminAddress, Answer, AskOptions, Member, Members } from "../members/member.ts";
-import { parseCons } from "../members/parse-words.ts";
+import { modeOf, numberOf, parseCons } from "../members/parse-words.ts";
 import type { Connection, ServerReport } from "../members/parse-words.ts";
 import { parseConnections, parseTraffic } from "./parse-traffic.ts";
 import type { Traffic } from "./parse-traffic.ts";
@@ -31,13 +31,21 @@ export interface LoadSample {
   readonly counters: Answer<Counters>;
 }
 
+/** @param earlier the samples before; they tell which members need only one question. */
 export async function sampleLoad(
   { members }: Members,
   options: AskOptions,
   clock: Clock,
+  earlier: readonly LoadSample[] = [],
 ): Promise<LoadSample[]> {
-  const samples = members.map(async (member) => {
-    return { member, counters: await readCounters(member, optionsOf(member, options), clock) };
+  const samples = members.map(async (member): Promise<LoadSample> => {
+    const own = optionsOf(member, options);
+    const last = earlier.find((sample) => sample.member.name === member.name)?.counters;
+    if (last?.ok === true && last.value.traffic.ok) {
+      const counters = await readTraffic(member, last.value.report, own, clock);
+      if (counters.ok) return { member, counters };
+    }
+    return { member, counters: await readCounters(member, own, clock) };
   });
   return Promise.all(samples);
 }
@@ -53,22 +61,25 @@ async function readCounters(
   if (!answer.ok) return answer;
   const report = answer.value;
   if (report.mode === null) return failure("notServing", "it does not serve");
+  const traffic = await readTraffic(member, report, options, clock);
+  if (traffic.ok) return traffic;
   const admin = adminOf(member, report, options);
   const atMs = clock.monotonicMs();
-  const [monitor, traffic] = await Promise.all([
+  const [monitor, connections] = await Promise.all([
     askMonitor(address, admin, options),
-    askTraffic(admin, report, options),
+    askConnections(address, admin, options),
   ]);
-  const connections = traffic.ok ? null : await askConnections(address, admin, options);
   return { ok: true, value: { atMs, report, monitor, traffic, connections } };
 }
 
-async function askTraffic(
-  admin: AdminAddress | null,
-  { hasDetails, id }: ServerReport,
+async function readTraffic(
+  member: Member,
+  known: ServerReport,
   options: AskOptions,
-): Promise<Answer<Traffic>> {
-  if (!hasDetails) return failure("badAnswer", "ZooKeeper counts paths only by their first name");
+  clock: Clock,
+): Promise<Answer<Counters>> {
+  const admin = adminOf(member, known, options);
+  if (!known.hasDetails) return failure("badAnswer", "ZooKeeper counts only their first names");
   if (admin === null) return failure("unreachable", "the admin server is off");
   const answer = await askAdmin(admin, "traffic", options);
   const port = `the admin port ${formatServer(admin)}`;
@@ -77,10 +88,19 @@ async function askTraffic(
     return failure(answer.code, `${port} fails (${answer.message})${advice}`);
   }
   // Behind a tunnel or a container's port, the reported number may lead to another server.
-  if (answer.value["server_id"] !== (id ?? 0)) {
+  if (answer.value["server_id"] !== (known.id ?? 0)) {
     return failure("badAnswer", `${port} belongs to another server`);
   }
-  return { ok: true, value: parseTraffic(answer.value) };
+  const monitor = monitorOf(answer.value);
+  const outstanding = numberOf(monitor.get("outstanding_requests"));
+  const value: Counters = {
+    atMs: clock.monotonicMs(),
+    report: { ...known, mode: modeOf(monitor.get("server_state")), outstanding, received: null },
+    monitor: { ok: true, value: monitor },
+    traffic: { ok: true, value: parseTraffic(answer.value) },
+    connections: null,
+  };
+  return { ok: true, value };
 }
 
 async function askConnections(

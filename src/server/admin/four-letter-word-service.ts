@@ -73,7 +73,7 @@ export class FourLetterWordService {
     }
     const answer = answerFourLetterWord(word, this.#facts, this.#traceMask, caller);
     if (word !== "srvr" || typeof answer !== "string" || !asksForDetails(rest)) return answer;
-    return answer + formatDetails(this.#facts, this.#readiness.causes());
+    return answer + formatDetails(this.#facts, this.#readiness.causes(), caller);
   }
 
   async #send(socket: ClientSocket, word: string, answer: WordAnswer): Promise<void> {

@@ -3,7 +3,9 @@
  * With them, the client port alone tells why a server is not ready. The answer to plain `srvr`
  * stays ZooKeeper's, and ZooKeeper ignores the second word.
  */
-import { formatHex, formatQuorumConfig } from "../../wire/index.ts";
+import { CONFIG_PATH, isAllowed } from "../../tree/index.ts";
+import { Perms, formatHex, formatQuorumConfig } from "../../wire/index.ts";
+import type { ClientConnection } from "../clients/client-connection.ts";
 import type { ReadinessCause } from "./readiness.ts";
 import type { ServerFacts } from "./server-facts.ts";
 
@@ -12,14 +14,17 @@ export function asksForDetails(rest: Buffer): boolean {
   return rest.toString("latin1", 0, 5) === " more";
 }
 
-export function formatDetails(facts: ServerFacts, causes: readonly ReadinessCause[]): string {
+export function formatDetails(
+  facts: ServerFacts,
+  causes: readonly ReadinessCause[],
+  caller: ClientConnection,
+): string {
   const { adminPort, config, parts } = facts;
   const ensembleId = parts?.replica.peer.ensembleId ?? null;
   const scheme = facts.tls.admin === null ? "http" : "https";
   const learners = [...(parts?.replica.peer.leader?.learners() ?? [])];
-  // The members are what `conf` shows, so its rule applies.
-  const showsMembers = config.replicated && config.live.fourLetterWords.has("conf");
-  const members = showsMembers && parts ? formatQuorumConfig(facts.members).split("\n") : [];
+  const showsMembers = config.replicated && parts !== undefined && maySeeMembers(facts, caller);
+  const members = showsMembers ? formatQuorumConfig(facts.members).split("\n") : [];
   const lines = [
     `Server id: ${config.replicated ? facts.sid : "none"}`,
     ...(ensembleId === null ? [] : [`Ensemble id: ${ensembleId}`]),
@@ -31,4 +36,12 @@ export function formatDetails(facts: ServerFacts, causes: readonly ReadinessCaus
     ...members.map((line) => `Member: ${line}`),
   ];
   return `${lines.join("\n")}\n`;
+}
+
+/** Whether the caller could read the members anyway: with `conf`, or in a session without login. */
+function maySeeMembers({ config, tree }: ServerFacts, caller: ClientConnection): boolean {
+  if (config.live.fourLetterWords.has("conf")) return true;
+  const node = tree.getNode(CONFIG_PATH);
+  if (node === undefined || !caller.identity.isAdmitted) return false;
+  return config.skipAcl || isAllowed(tree.aclOf(node), Perms.read, caller.authInfo);
 }

@@ -3,6 +3,7 @@
  * Like `watches` and `connections`, it shows paths, session ids and addresses to any caller. It
  * shows no data and no identities.
  */
+import type { Summary } from "../../observe/index.ts";
 import { formatHex } from "../../wire/index.ts";
 import type { Counts } from "../traffic/index.ts";
 import type { AdminCommand, CommandContext, CommandResult } from "./admin-command.ts";
@@ -18,6 +19,10 @@ function traffic({ facts }: CommandContext): CommandResult {
   return {
     data: {
       server_id: facts.reportedId,
+      server_state: facts.mode,
+      outstanding_requests: facts.outstandingCount,
+      ...totalsOf("updatelatency", facts.clients.metrics.requestTimes.updates()),
+      ...totalsOf("fsynctime", facts.parts?.storage.stats.syncMs),
       seconds: Math.round(durationMs) / 1000,
       exact: isExact,
       total,
@@ -30,6 +35,11 @@ function traffic({ facts }: CommandContext): CommandResult {
       })),
     },
   };
+}
+
+/** Saves the caller a request for `monitor`, which costs much more than this command. */
+function totalsOf(name: string, summary: Summary | undefined): Record<string, number> {
+  return { [`cnt_${name}`]: summary?.count ?? 0, [`sum_${name}`]: summary?.sum ?? 0 };
 }
 
 function countsOf({ reads, writes, events, bytes }: Counts): Counts {

@@ -67,6 +67,8 @@ test("servers that answer reads are down if too few disks take writes", () => {
   const stalled = "Cause: disk-stalled: busy";
   const status = judge(three, leads(1, [2, 3]), follows(2, stalled), follows(3, stalled));
   expect(status).toMatchObject({ state: "down", inSync: 1 });
+  const unlisted = judge([], leads(1, [2, 3]), follows(2, stalled), follows(3, stalled));
+  expect(unlisted.state).toBe("down");
   const alone = answers(1, "standalone", ["Cause: disk-full: full"]);
   expect(judge([], alone)).toMatchObject({ state: "down", reason: "takes no writes" });
 });
@@ -125,14 +127,15 @@ test("finds a former leader, a follower that the leader has dropped, and one tha
 
 test("finds servers of another ensemble by their identity, and standalone ones", () => {
   const mixed = [leads(1, [2], "Ensemble id: a"), follows(2), follows(3, "Ensemble id: b")];
-  expect(judge(three, ...mixed).problems).toEqual([null, null, "otherEnsemble"]);
+  const problems = [null, null, "otherEnsemble"];
+  expect(judge(three, ...mixed)).toMatchObject({ voters: 3, inSync: 2, problems });
   const alone = judge([], answers(1, "standalone"), answers(2, "standalone"));
   expect(alone).toMatchObject({ state: "degraded", problems: [null, "otherEnsemble"] });
 });
 
 test("one follower whose ensemble is unknown is not reported as well", () => {
   const { state, next, unknown } = judge([], answers(1, "follower"));
-  expect([state, next[0]]).toEqual(["degraded", expect.stringContaining("name all servers")]);
+  expect([state, next[0]]).toEqual(["degraded", expect.stringContaining("name all: -s")]);
   expect(unknown[0]).toContain("the list of members");
 });
 
