@@ -56,7 +56,7 @@ await describeWithPeers("Looking at ZooKeeper's servers", [installApacheZooKeepe
     const admin = { host: "127.0.0.1", port: adminPort };
     const members = found.members.map((each) => (each.id === 2 ? { ...each, admin } : each));
     const [one, two] = [await connect(group.addressOf(1)), await connect(group.addressOf(2))];
-    onTestFinished(async () => void (await Promise.all([one.close(), two.close()])));
+    for (const client of [one, two]) onTestFinished(() => client.close());
     await one.create("/app", "");
     await two.sync("/app");
     const before = await sampleLoad({ ...found, members }, patient, systemClock);

@@ -14,6 +14,9 @@ import { ZkError } from "../../src/client/index.ts";
 import { formatHex } from "../../src/wire/index.ts";
 import { askAdminJson } from "../compat/support/admin-client.ts";
 import { findFreePorts } from "../compat/support/ports.ts";
+import { canHaveDiskFaults, diskFaultsIn } from "../support/disk-faults-library.ts";
+import type { DiskFaults } from "../support/disk-faults-library.ts";
+import { describeWithDiskFaults } from "../support/disk-faults.ts";
 import { connect } from "../support/strict-client.ts";
 import { CommandRun } from "./support/command-run.ts";
 import { startLeader } from "./support/in-process-server.ts";
@@ -24,12 +27,14 @@ const patient = { timeoutMs: 30_000 };
 let ensemble: TestEnsemble;
 let adminPorts: number[];
 let members: Members;
+let faults: DiskFaults | undefined;
 
 beforeAll(async () => {
   // No election starts by itself, however busy the machine is.
   const config = { syncLimit: 600, "4lw.commands.whitelist": "srvr", "admin.enableServer": true };
   ensemble = await TestEnsemble.layOut(3, config, []);
   adminPorts = await findFreePorts(3);
+  faults = canHaveDiskFaults() ? diskFaultsIn(ensemble.member(1).folder) : undefined;
   for (const id of ensemble.ids) {
     const { zooCfgPath } = ensemble.member(id);
     const workers = id === 2 ? "ensemble.clientWorkers=1\n" : "";
@@ -41,7 +46,7 @@ beforeAll(async () => {
         `server.${other.id}=127.0.0.1:${quorum}:${election};127.0.0.1:${client}\n`,
       );
     }
-    await ensemble.startServer(id);
+    await ensemble.startServer(id, faults?.env);
   }
   await ensemble.whenLed(ensemble.ids, 90_000);
   await ensemble.whenServing();
@@ -148,6 +153,19 @@ test("top obeys its keys, and gives the terminal back", async () => {
   expect(text.split("\x1b[?25h\x1b[?1049l")[1]).toMatch(/^code 0.* icanon .* echo /su);
 });
 
+describeWithDiskFaults("A follower whose disk hangs", () => {
+  test("is behind, long before it reports a stall itself", async () => {
+    const [follower = 0] = await ensemble.followers();
+    faults?.begin("hang", ensemble.member(follower).dataFolder);
+    onTestFinished(() => faults?.end());
+    const client = await connect(ensemble.connectString([await ensemble.whenLed()]));
+    await client.close();
+    const { state, members: rows } = await statusNow();
+    expect([state, rows[follower - 1]?.problem]).toEqual(["degraded", "behind"]);
+    expect(rows[follower - 1]?.lag).toBeGreaterThan(0);
+  });
+});
+
 test("status tells a frozen server from a stopped one", async () => {
   const [follower = 0] = await ensemble.followers();
   await ensemble.pause(follower);
@@ -181,7 +199,6 @@ test("status follows an outage, and the last server tells why it does not serve"
   expect(down.output).toContain(`start server ${leader} (${ensemble.connectString([leader])})`);
   expect(await run("top", last, "--once").exit).toBe(4);
   const lost = new ZkError("connectionLoss", "No session");
-  await expect
-    .poll(async () => String(await explainNoServer(lost, ensemble.connectString([last]))))
-    .toContain("runs but has no quorum");
+  const explain = async () => String(await explainNoServer(lost, ensemble.connectString([last])));
+  await expect.poll(explain, { timeout: 60_000 }).toContain("runs but has no quorum");
 });

@@ -12,7 +12,7 @@ export interface MemberFlags extends ServerFlags {
   readonly adminPort?: string;
 }
 
-/** A search may cost a session on each server, so a command that keeps looking repeats it rarely. */
+/** A search may cost a session on each server, so it is repeated rarely. */
 const SEARCH_EVERY_MS = 15_000;
 
 /** @throws CommandError, AccessError or ZkError for a wrong option. */

@@ -62,8 +62,9 @@ function conclude(
     if (hasRole("read-only")) return ["down", "has no quorum: it serves only reads, of old data"];
     const running = observation.looks.filter(reportOf).length;
     if (running === 0) return ["down", "does not serve: no server answers"];
-    const answer = `${running} of ${members.length} servers ${running === 1 ? "answers" : "answer"}`;
-    return ["down", `does not serve: it has no leader, and ${answer}`];
+    const verb = running === 1 ? "answers" : "answer";
+    const answering = `${running} of ${members.length} servers ${verb}`;
+    return ["down", `does not serve: it has no leader, and ${answering}`];
   }
   const isUnsure = some(({ votes, inSync: own }) => votes && own === null);
   const isListKnown = observation.config !== null || isStandalone;

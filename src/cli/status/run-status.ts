@@ -4,7 +4,7 @@ import type { Target } from "../members/member.ts";
 import type { CommandDeps } from "../output/command-deps.ts";
 import { ExitCode } from "../output/command-error.ts";
 import { Output } from "../output/output.ts";
-import type { OutputFlags } from "../output/output.ts";
+import type { OutputFlags, Paint } from "../output/output.ts";
 import { untilStopped } from "../output/until-stopped.ts";
 import { formatStatus } from "./format-status.ts";
 import { gatherStatus } from "./gather-status.ts";
@@ -38,19 +38,19 @@ export async function showStatus(
   }
   let shown = "";
   const follow = async (): Promise<never> => {
-    for (; ; await delay(PAUSE_MS)) {
+    for (;;) {
       const status = await look();
-      if (essenceOf(status) === shown) continue;
-      shown = essenceOf(status);
       const time = new Date(deps.clock.wallMs()).toISOString();
-      output.result({ time, ...status }, (result, paint) => [
-        paint("weak", result.time),
-        ...formatStatus(result, paint),
-        "",
-      ]);
+      if (essenceOf(status) !== shown) output.result({ time, ...status }, formatWithTime);
+      shown = essenceOf(status);
+      await delay(PAUSE_MS);
     }
   };
   await Promise.race([follow(), untilStopped(deps)]);
+}
+
+function formatWithTime(status: Status & { readonly time: string }, paint: Paint): string[] {
+  return [paint("weak", status.time), ...formatStatus(status, paint), ""];
 }
 
 /** Returns the part of a status that does not change with the load. */

@@ -21,7 +21,9 @@ test("an endless answer is cut off", async () => {
   const piece = Buffer.alloc(1024 * 1024, "x");
   const address = await listen((socket) => {
     socket.write("HTTP/1.1 200 OK\r\n\r\n");
-    const sendMore = (error?: Error | null): void => void (error ?? socket.write(piece, sendMore));
+    const sendMore = (error?: Error | null): void => {
+      if (!error) socket.write(piece, sendMore);
+    };
     sendMore();
   });
   const tooLong = { code: "badAnswer", message: "too long an answer" };
