@@ -21,9 +21,9 @@ import { TestKdc, requireKdc } from "./support/kdc.ts";
 import { layOutEnsemble } from "./support/member-layout.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
 import type { ServerProcess } from "./support/server-process.ts";
+import { ENTRY_POINT } from "../support/entry-point.ts";
 
 const accessCheck = fileURLToPath(new URL("java/AccessCheck.java", import.meta.url));
-const ensemble = fileURLToPath(new URL("../../src/main/ensemble.ts", import.meta.url));
 
 const config = {
   "authProvider.1": "org.apache.zookeeper.server.auth.SASLAuthenticationProvider",
@@ -152,7 +152,7 @@ zk.stop()
 
   test("the shell logs in with the tickets of kinit", async () => {
     const words = ["shell", "-s", addressOf("apache"), "-t", "50000", "--kerberos", "whoami"];
-    expect(await kdc.run(process.execPath, ensemble, ...words)).toContain("sasl: alice@A.TEST");
+    expect(await kdc.run(process.execPath, ENTRY_POINT, ...words)).toContain("sasl: alice@A.TEST");
   });
 
   test("the client logs in with a keytab, and with a ticket cache", async () => {

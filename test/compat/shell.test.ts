@@ -3,7 +3,6 @@
  * The resulting trees must be the same, and so must the output that other programs read. The
  * shell's own commands run on a ZooKeeper server.
  */
-import { fileURLToPath } from "node:url";
 import { beforeAll, expect, test } from "vitest";
 import { testShellOn } from "../cli/shell/support/shell-stories.ts";
 import { installApacheZooKeeper, runZkCliScript } from "./support/apache-zookeeper.ts";
@@ -12,8 +11,7 @@ import { runCommand } from "./support/run-command.ts";
 import type { CommandResult } from "./support/run-command.ts";
 import { ServerGroup } from "./support/server-group.ts";
 import { dumpTree, superUser } from "./support/tree-dump.ts";
-
-const entryPoint = fileURLToPath(new URL("../../src/main/ensemble.ts", import.meta.url));
+import { ENTRY_POINT } from "../support/entry-point.ts";
 
 const script = String.raw`# words
 create /json {"a":1,"path":"C:\temp"}
@@ -145,7 +143,7 @@ await describeWithPeers("ensemble shell beside zkCli", [installApacheZooKeeper],
   beforeAll(async () => {
     [ours, apache] = await Promise.all([
       runOnNewServer(async (address) => {
-        const args = [entryPoint, "shell", "-server", address];
+        const args = [ENTRY_POINT, "shell", "-server", address];
         return runCommand(process.execPath, args, { input: script, allowFailure: true });
       }),
       runOnNewServer(async (address) => runZkCliScript(address, script)),

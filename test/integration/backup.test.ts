@@ -14,7 +14,6 @@ import {
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { FolderStore, findStretches, joinStretches, openArchive } from "../../src/backup/index.ts";
 import { readLog } from "../../src/backup/log-content.ts";
@@ -28,8 +27,8 @@ import { runCommand } from "../compat/support/run-command.ts";
 import { connect } from "../support/strict-client.ts";
 import { CommandRun } from "./support/command-run.ts";
 import { TestEnsemble, eventually } from "./support/test-ensemble.ts";
+import { ENTRY_POINT } from "../support/entry-point.ts";
 
-const ENTRY_POINT = fileURLToPath(new URL("../../src/main/ensemble.ts", import.meta.url));
 const PAIRS = 50;
 
 let folder: string;

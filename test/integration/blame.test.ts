@@ -2,7 +2,6 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
-import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { registerBackup, registerBlame, registerInspect } from "../../src/cli/index.ts";
 import type { EnsembleClient } from "../../src/client/index.ts";
@@ -12,8 +11,8 @@ import { runCommand } from "../compat/support/run-command.ts";
 import { connect } from "../support/strict-client.ts";
 import { CommandRun } from "./support/command-run.ts";
 import { TestEnsemble, eventually } from "./support/test-ensemble.ts";
+import { ENTRY_POINT } from "../support/entry-point.ts";
 
-const ENTRY = fileURLToPath(new URL("../../src/main/ensemble.ts", import.meta.url));
 const TOPICS = 1500;
 
 let folder: string;
@@ -38,7 +37,7 @@ const run = (...words: string[]) =>
 /** Runs a line in a real shell, in which `ensemble` is the program of this clone. */
 async function runLine(line: string): Promise<{ stdout: string; stderr: string }> {
   const setUp = `set -o pipefail; export ENSEMBLE_SERVER=${ensemble.connectString()}`;
-  const script = `${setUp}; ensemble() { "${process.execPath}" "${ENTRY}" "$@"; }; ${line}`;
+  const script = `${setUp}; ensemble() { "${process.execPath}" "${ENTRY_POINT}" "$@"; }; ${line}`;
   return runCommand("bash", ["-c", script], { cwd: folder });
 }
 

@@ -15,7 +15,6 @@ import {
 import { createServer } from "node:net";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { systemClock } from "../../src/main/system-clock.ts";
 import { LocalEnsemble, defaultSpec } from "../../src/operator/index.ts";
@@ -24,8 +23,8 @@ import { PortClaims } from "../../src/operator/local/port-claims.ts";
 import { choosePorts } from "../../src/operator/local/ports.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { connect } from "../support/strict-client.ts";
+import { ENTRY_POINT } from "../support/entry-point.ts";
 
-const ENTRY = fileURLToPath(new URL("../../src/main/ensemble.ts", import.meta.url));
 const timeout = 120_000;
 
 function ensembleOf(replicas: number, name = "demo"): Ensemble {
@@ -71,7 +70,7 @@ class Run {
       folder,
       clientPortBase,
       peerPortBase: 0,
-      server: { command: [process.execPath, ENTRY, "member"], env: process.env },
+      server: { command: [process.execPath, ENTRY_POINT, "member"], env: process.env },
       clock: systemClock,
       onEvent: (event) => {
         events.push(event);

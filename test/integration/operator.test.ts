@@ -9,14 +9,12 @@ import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
-import { fileURLToPath } from "node:url";
 import { afterEach, expect, test } from "vitest";
 import { findFreePorts } from "../compat/support/ports.ts";
 import { FakeApiServer } from "../operator/kube/support/fake-api-server.ts";
 import { logWatch } from "../support/secrets/log-watch.ts";
 import { eventually } from "./support/test-ensemble.ts";
-
-const entryPoint = fileURLToPath(new URL("../../src/main/ensemble.ts", import.meta.url));
+import { ENTRY_POINT } from "../support/entry-point.ts";
 
 const closers: (() => Promise<void> | void)[] = [];
 
@@ -45,7 +43,7 @@ function start(serverUrl: string, ...flags: readonly string[]): Started {
     "current-context": "fake",
   };
   writeFileSync(file, JSON.stringify(config));
-  const args = [entryPoint, "operator", "--image", "ensemble:1.0.0", ...flags];
+  const args = [ENTRY_POINT, "operator", "--image", "ensemble:1.0.0", ...flags];
   const child = spawn(process.execPath, args, {
     env: { ...process.env, KUBECONFIG: file, POD_NAME: "operator-0", POD_NAMESPACE: "system" },
     stdio: ["ignore", "ignore", "pipe"],

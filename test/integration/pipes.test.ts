@@ -2,13 +2,11 @@
 import { spawnSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import path from "node:path";
-import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
 import { RECORD_OVERHEAD_BYTES, encodeLogHeader, encodeRecord } from "../../src/storage/index.ts";
 import { ArchivedHistory } from "../backup/support/archived-history.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
-
-const ENTRY = fileURLToPath(new URL("../../src/main/ensemble.ts", import.meta.url));
+import { ENTRY_POINT } from "../support/entry-point.ts";
 
 /** Writes a log of creations, each of which is some 200 bytes of output. */
 function writeLog(count: number): string {
@@ -25,7 +23,7 @@ function writeLog(count: number): string {
 }
 
 function runLine(line: string): { status: number | null; stdout: string; stderr: string } {
-  const script = `set -o pipefail; ensemble() { "${process.execPath}" "${ENTRY}" "$@"; }; ${line}`;
+  const script = `set -o pipefail; ensemble() { "${process.execPath}" "${ENTRY_POINT}" "$@"; }; ${line}`;
   return spawnSync("bash", ["-c", script], { encoding: "utf8", cwd: temporaryFolder() });
 }
 

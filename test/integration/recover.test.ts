@@ -12,14 +12,12 @@ import {
   writeFileSync,
 } from "node:fs";
 import path from "node:path";
-import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { runCommand } from "../compat/support/run-command.ts";
 import { connect } from "../support/strict-client.ts";
 import { TestEnsemble } from "./support/test-ensemble.ts";
 import { dumpTree, formatDump } from "./support/tree-dump.ts";
-
-const ENTRY_POINT = fileURLToPath(new URL("../../src/main/ensemble.ts", import.meta.url));
+import { ENTRY_POINT } from "../support/entry-point.ts";
 
 describe("ensemble recover", () => {
   let ensemble: TestEnsemble;

@@ -2,7 +2,7 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
-import { join, resolve } from "node:path";
+import { join } from "node:path";
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from "vitest";
 import { connect } from "../../src/client/index.ts";
 import type { EnsembleClient } from "../../src/client/index.ts";
@@ -12,8 +12,7 @@ import { freezeProcess } from "../support/freeze-process.ts";
 import { ScriptSite, UNTIL_FINISHED, endOf, whenQueued } from "./support/script-site.ts";
 import { SlowLink } from "./support/slow-link.ts";
 import { TestEnsemble, eventually } from "./support/test-ensemble.ts";
-
-const ENTRY = resolve("src/main/ensemble.ts");
+import { ENTRY_POINT } from "../support/entry-point.ts";
 
 let ensemble: TestEnsemble;
 let client: EnsembleClient;
@@ -69,7 +68,7 @@ describe("lock", () => {
     const before = await new Lock(client, "/io").run(({ token }) => token);
     const script = 'cat; echo "$0 $ENSEMBLE_LOCK_TOKEN"';
     const args = ["lock", "/io", "-s", ensemble.connectString(), "--json", "--id", "me"];
-    const words = [ENTRY, ...args, "--", "sh", "-c", script, "$HOME; -V"];
+    const words = [ENTRY_POINT, ...args, "--", "sh", "-c", script, "$HOME; -V"];
     const { stdout } = await runCommand(process.execPath, words, { input: "input\n" });
     const token = /-V (\d+)\n/u.exec(stdout)?.[1] ?? "";
     const result = JSON.stringify({ path: "/io", id: "me", token, exitCode: 0 });
@@ -239,7 +238,7 @@ test("no process of a command outlives its lock, whatever happens to the holder"
     async suspended() {
       // Ctrl-Z works only on the job of a shell with job control.
       const flags = ["/suspended", "-s", ensemble.connectString(), "--session-timeout", "8000"];
-      const words = [process.execPath, ENTRY, "lock", ...flags, "--", "sh", "-c"];
+      const words = [process.execPath, ENTRY_POINT, "lock", ...flags, "--", "sh", "-c"];
       const job = 'set -m; "$@" & read; kill -TSTP $!; read; kill -CONT $!; wait -f $!';
       const args = ["-c", job, "bash", ...words, stubborn("suspended")];
       const shell = spawn("bash", args, { cwd: site.folder });

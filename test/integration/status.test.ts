@@ -21,6 +21,7 @@ import { connect } from "../support/strict-client.ts";
 import { CommandRun } from "./support/command-run.ts";
 import { startLeader } from "./support/in-process-server.ts";
 import { TestEnsemble, eventually } from "./support/test-ensemble.ts";
+import { ENTRY_POINT } from "../support/entry-point.ts";
 
 const patient = { timeoutMs: 30_000 };
 
@@ -137,7 +138,7 @@ test("top names the path and the client, on whichever server they are", async ()
 });
 
 test("top obeys its keys, and gives the terminal back", async () => {
-  const top = `${process.execPath} src/main/ensemble.ts top -s ${ensemble.connectString()} -t 30000`;
+  const top = `${process.execPath} ${ENTRY_POINT} top -s ${ensemble.connectString()} -t 30000`;
   const terminal = spawn("script", ["-qec", `${top}; echo code $?; stty -a`, "/dev/null"], {
     env: { ...process.env, TERM: "xterm", SHELL: "/bin/sh" },
   });

@@ -10,8 +10,7 @@ import { startServerProcess } from "../support/server-process.ts";
 import { describeWithPrometheus, scrape } from "./support/prometheus.ts";
 import { Recording } from "./support/recording.ts";
 import { PATIENCE_MS, WatchedServers } from "./support/watched-servers.ts";
-
-const ENTRY = path.resolve("src/main/ensemble.ts");
+import { ENTRY_POINT } from "../../support/entry-point.ts";
 
 /** Starts a command that serves metrics on `port`. */
 async function start(port: number, args: readonly string[], env = {}) {
@@ -30,7 +29,7 @@ describeWithPrometheus("Alerts beside the servers", () => {
     const { ensemble } = servers;
     const [port] = (await findFreePorts(1)) as [number];
     const archive = path.join(temporaryFolder(), "archive");
-    const args = [ENTRY, "backup", "archive", archive, "-s", ensemble.connectString()];
+    const args = [ENTRY_POINT, "backup", "archive", archive, "-s", ensemble.connectString()];
     // The signal puts the archiver's calendar forward by nine days.
     const calendar = `const { now } = Date;
       process.on("SIGUSR2", () => { Date.now = () => now() + 9 * 86400000; });`;
@@ -74,7 +73,7 @@ describeWithPrometheus("Alerts beside the servers", () => {
     writeFileSync(kubeconfig, JSON.stringify({ apiVersion: "v1", kind: "Config", ...config }));
     const [port] = (await findFreePorts(1)) as [number];
     const flags = ["--no-leader-elect", `--health-port=${port}`, `--metrics-port=${port}`];
-    const args = [ENTRY, "operator", "--image=ensemble:1.0.0", ...flags];
+    const args = [ENTRY_POINT, "operator", "--image=ensemble:1.0.0", ...flags];
     const { read, until } = await start(port, args, { KUBECONFIG: kubeconfig });
     const errors = 'controller_runtime_reconcile_errors_total{controller="ensemble"}';
     await until(errors, (count) => count === 0);

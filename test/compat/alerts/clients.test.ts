@@ -10,8 +10,8 @@ import { startServerProcess, waitUntilServing } from "../support/server-process.
 import { describeWithPrometheus } from "./support/prometheus.ts";
 import { Recording } from "./support/recording.ts";
 import { WatchedServers } from "./support/watched-servers.ts";
+import { ENTRY_POINT } from "../../support/entry-point.ts";
 
-const ENTRY = path.resolve("src/main/ensemble.ts");
 const MiB = 1024 * 1024;
 
 /** Writes the files from which a process reads its memory limit, for both versions of cgroups. */
@@ -56,7 +56,13 @@ describeWithPrometheus("Alerts of a server", () => {
     const servers = await WatchedServers.start(1, { maxClientCnxns: 20, "jute.maxbuffer": 4096 });
     const { ensemble } = servers;
     const shell = (...words: string[]) =>
-      runCommand(process.execPath, [ENTRY, "shell", "-s", ensemble.connectString(), ...words]);
+      runCommand(process.execPath, [
+        ENTRY_POINT,
+        "shell",
+        "-s",
+        ensemble.connectString(),
+        ...words,
+      ]);
     const client = await servers.connect();
     await client.create("/app");
     await shell("setquota", "-n", "50", "/app");
@@ -110,7 +116,7 @@ describeWithPrometheus("Alerts of a server", () => {
           script,
           limits,
           process.execPath,
-          ENTRY,
+          ENTRY_POINT,
           "server",
           zooCfgPath,
         ],

@@ -13,9 +13,9 @@ import { startServerProcess } from "../support/server-process.ts";
 import { describeWithPrometheus } from "./support/prometheus.ts";
 import { Recording } from "./support/recording.ts";
 import { PATIENCE_MS } from "./support/watched-servers.ts";
+import { ENTRY_POINT } from "../../support/entry-point.ts";
 
 const FOLDER = "manifests/monitoring";
-const ENTRY = path.resolve("src/main/ensemble.ts");
 
 interface Answer {
   readonly error?: string;
@@ -86,7 +86,7 @@ describeWithPrometheus("The shipped files", () => {
       onTestFinished(() => client.close());
       await client.create("/app");
       const input = "setquota -n 1000 /app\nsetquota -b 1000000 /app\n";
-      await runCommand(process.execPath, [ENTRY, "shell", "-s", servers], { input });
+      await runCommand(process.execPath, [ENTRY_POINT, "shell", "-s", servers], { input });
       const work = async (): Promise<void> => {
         for (let count = 0; count < 100; count++) await client.setData("/app", `${count}`);
         await client.exists("/missing");

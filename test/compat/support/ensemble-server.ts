@@ -2,12 +2,10 @@
  * Starts an Ensemble server from an ordinary `zoo.cfg`, as a separate process. The counterpart of
  * `startApacheServer`: same files in, same {@link ServerProcess} out.
  */
-import { fileURLToPath } from "node:url";
 import { readClientPort } from "./member-layout.ts";
 import { startServerProcess, waitUntilServing } from "./server-process.ts";
 import type { ServerProcess } from "./server-process.ts";
-
-const ENTRY_POINT = fileURLToPath(new URL("../../../src/main/ensemble.ts", import.meta.url));
+import { ENTRY_POINT } from "../../support/entry-point.ts";
 
 /** How to start an Ensemble server. */
 export interface EnsembleServerOptions {
@@ -16,7 +14,7 @@ export interface EnsembleServerOptions {
   readonly folder: string;
   /** @default "ensemble" */
   readonly name?: string;
-  /** The program to run. @default the unbuilt one in `src/` */
+  /** The program to run. @default {@link ENTRY_POINT} */
   readonly entryPoint?: string;
   /** Flags for node itself, before the entry point. */
   readonly nodeFlags?: readonly string[];

@@ -9,15 +9,14 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:
 import { readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import path from "node:path";
-import { fileURLToPath } from "node:url";
 import { serverLine } from "../../../src/operator/desired/member-names.ts";
 import { NetworkMemberAccess } from "../../../src/operator/index.ts";
 import type { FakeApiServer, Json, Stored } from "../../operator/kube/support/fake-api-server.ts";
 import { askServerMode } from "./four-letter-word.ts";
 import { startServerProcess } from "./server-process.ts";
 import type { ServerProcess } from "./server-process.ts";
+import { ENTRY_POINT } from "../../support/entry-point.ts";
 
-const ENTRY_POINT = fileURLToPath(new URL("../../../src/main/ensemble.ts", import.meta.url));
 const STEP_MS = 100;
 /** All pods use the same ports, because each pod has its own address. */
 const CLIENT_PORT = 2181;

@@ -13,9 +13,9 @@ import { fileURLToPath } from "node:url";
 import { runCommand } from "./run-command.ts";
 import type { ServerGroup, ServerKind } from "./server-group.ts";
 import { superUser } from "./tree-dump.ts";
+import { ENTRY_POINT } from "../../support/entry-point.ts";
 
 const PAGE = fileURLToPath(new URL("../../../docs/migration.md", import.meta.url));
-const ENTRY_POINT = fileURLToPath(new URL("../../../src/main/ensemble.ts", import.meta.url));
 const RUN_TIMEOUT_MS = 240_000;
 
 /** The server kinds, by the names of the programs on the page. */

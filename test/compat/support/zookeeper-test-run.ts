@@ -11,10 +11,10 @@ import { tmpdir } from "node:os";
 import path from "node:path";
 import { createInterface } from "node:readline";
 import type { Readable, Writable } from "node:stream";
-import { fileURLToPath } from "node:url";
 import { logWatch } from "../../support/secrets/log-watch.ts";
 import { compileStandIns } from "./zookeeper-tests.ts";
 import type { TestClassPaths } from "./zookeeper-tests.ts";
+import { ENTRY_POINT } from "../../support/entry-point.ts";
 
 /** A class to run, by its full name, without the methods in `leftOut`. */
 export interface TestClass {
@@ -46,7 +46,6 @@ export interface TestRun {
   stop(): Promise<void>;
 }
 
-const SERVER_PROGRAM = fileURLToPath(new URL("../../../src/main/ensemble.ts", import.meta.url));
 const JAVA = "java";
 const LANES = 3;
 const LOG_TAIL_CHARACTERS = 3_000;
@@ -129,7 +128,7 @@ class Lane {
       "ensemble.isolated": setup.isolated,
       "ensemble.log.level": "ERROR",
       "ensemble.logs": logs,
-      "ensemble.main": SERVER_PROGRAM,
+      "ensemble.main": ENTRY_POINT,
       "ensemble.node": process.execPath,
       // Each lane takes its ports from a range of its own.
       "test.junit.threads": String(LANES),

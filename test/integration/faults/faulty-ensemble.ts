@@ -7,7 +7,6 @@ import { spawnSync } from "node:child_process";
 import { appendFileSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { fileURLToPath } from "node:url";
 import type { ServerRole } from "../../../src/wire/index.ts";
 import { askServerMode } from "../../compat/support/four-letter-word.ts";
 import type { ServerMode } from "../../compat/support/four-letter-word.ts";
@@ -21,8 +20,8 @@ import { fillDisk } from "../../support/fill-disk.ts";
 import { freezeProcess } from "../../support/freeze-process.ts";
 import { Administrator, administratorConfig } from "./administrator.ts";
 import type { Impairment, Network } from "./network.ts";
+import { ENTRY_POINT } from "../../support/entry-point.ts";
 
-const ENTRY_POINT = fileURLToPath(new URL("../../../src/main/ensemble.ts", import.meta.url));
 const DISK_BYTES = 64 * 1024 * 1024;
 const POLL_MS = 50;
 

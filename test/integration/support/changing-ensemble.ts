@@ -6,7 +6,6 @@
 import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import path from "node:path";
-import { fileURLToPath } from "node:url";
 import type {
   EnsembleClient,
   EnsembleConfig,
@@ -20,8 +19,8 @@ import { startServerProcess, waitUntilServing } from "../../compat/support/serve
 import type { ServerProcess } from "../../compat/support/server-process.ts";
 import { connect } from "../../support/strict-client.ts";
 import { eventually } from "./test-ensemble.ts";
+import { ENTRY_POINT } from "../../support/entry-point.ts";
 
-const entryPoint = fileURLToPath(new URL("../../../src/main/ensemble.ts", import.meta.url));
 const servingTimeoutMs = 40_000;
 
 const defaultConfig: ZooCfg = {
@@ -144,7 +143,7 @@ export class ChangingEnsemble {
     const server = await startServerProcess({
       name: `server-${id}`,
       file: process.execPath,
-      args: [entryPoint, "server", this.configFile(id)],
+      args: [ENTRY_POINT, "server", this.configFile(id)],
       folder: this.folder(id),
       clientPort: this.clientPort(id),
     });

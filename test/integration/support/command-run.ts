@@ -4,11 +4,9 @@
  */
 import { spawn } from "node:child_process";
 import type { ChildProcess } from "node:child_process";
-import { fileURLToPath } from "node:url";
 import { onTestFinished } from "vitest";
 import { logWatch } from "../../support/secrets/log-watch.ts";
-
-const ENTRY = fileURLToPath(new URL("../../../src/main/ensemble.ts", import.meta.url));
+import { ENTRY_POINT } from "../../support/entry-point.ts";
 
 /** These commands log to standard output too. The others print data there, such as ACLs. */
 const SERVING = new Set(["up", "server", "member", "operator", "archive", "serve", "start"]);
@@ -39,7 +37,8 @@ export class CommandRun {
     place: string | { readonly folder: string; readonly entry: string },
     ...args: string[]
   ) {
-    const { folder, entry } = typeof place === "string" ? { folder: place, entry: ENTRY } : place;
+    const { folder, entry } =
+      typeof place === "string" ? { folder: place, entry: ENTRY_POINT } : place;
     this.child = spawn(process.execPath, [entry, ...args], {
       cwd: folder,
       stdio: ["ignore", "pipe", "pipe"],

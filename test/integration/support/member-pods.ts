@@ -7,7 +7,6 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync
 import { rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import path from "node:path";
-import { fileURLToPath } from "node:url";
 import type { EnsembleClient } from "../../../src/client/index.ts";
 import {
   operatorDigest,
@@ -21,8 +20,8 @@ import type { ServerProcess } from "../../compat/support/server-process.ts";
 import { askServerMode } from "../../compat/support/four-letter-word.ts";
 import { connect } from "../../support/strict-client.ts";
 import { eventually } from "./test-ensemble.ts";
+import { ENTRY_POINT } from "../../support/entry-point.ts";
 
-const entryPoint = fileURLToPath(new URL("../../../src/main/ensemble.ts", import.meta.url));
 const servingTimeoutMs = 40_000;
 
 export type Role = "participant" | "observer";
@@ -113,7 +112,7 @@ export class MemberPods {
       const started = await startServerProcess({
         name: `pod-${id}`,
         file: process.execPath,
-        args: [entryPoint, "member", "--config", this.#configFolder(id)],
+        args: [ENTRY_POINT, "member", "--config", this.#configFolder(id)],
         folder: this.#baseFolder,
         clientPort: this.ports(id).client,
         env: { POD_NAME: `demo-${id - 1}` },

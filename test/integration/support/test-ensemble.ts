@@ -8,7 +8,6 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { fileURLToPath } from "node:url";
 import { askServerMode } from "../../compat/support/four-letter-word.ts";
 import { connectStringOf, layOutEnsemble } from "../../compat/support/member-layout.ts";
 import type { MemberLayout, ZooCfg } from "../../compat/support/member-layout.ts";
@@ -16,8 +15,7 @@ import { startServerProcess, waitUntilServing } from "../../compat/support/serve
 import type { ServerProcess } from "../../compat/support/server-process.ts";
 import { findConfigKey } from "../../../src/config/index.ts";
 import { freezeProcess } from "../../support/freeze-process.ts";
-
-const ENTRY_POINT = fileURLToPath(new URL("../../../src/main/ensemble.ts", import.meta.url));
+import { ENTRY_POINT } from "../../support/entry-point.ts";
 
 const SERVING_TIMEOUT_MS = 30_000;
 const POLL_MS = 25;
