@@ -34,7 +34,7 @@ type Named = Pick<Subject, "name"> | readonly Pick<Subject, "name">[];
 
 export const NEEDS_ENSEMBLE = new Missing(
   "no running ensemble was asked",
-  "start the servers, and name them with --server",
+  "name running servers with --server, and give --tls if they need it",
 );
 
 export function error(about: Named, problem: string, cure: string): Finding {

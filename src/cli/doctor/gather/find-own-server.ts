@@ -40,6 +40,8 @@ export async function findOwnServer(
   if (address === null || !open.includes(address) || !(await isOwn(address, config, options))) {
     return { running: null, takenPorts: open.map(({ port }) => port) };
   }
+  const needsTls = address === secure || config.isClientTlsRequired;
+  if (needsTls && options.access.tls === undefined) return { running: null, takenPorts: [] };
   const adminAddress = admin.isEnabled ? addressOf(admin.address, admin.port) : null;
   const tls =
     admin.https === null || admin.https.takesPlain ? undefined : (options.access.tls ?? {});
