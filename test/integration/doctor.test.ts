@@ -38,9 +38,9 @@ async function layOutWithAdmin(config: ZooCfg, prepare?: (ensemble: TestEnsemble
 }
 
 /** On a busy machine, servers take long to load their code. */
-function whenServing(ensemble: TestEnsemble, ids: readonly number[]): Promise<void> {
+async function whenServing(ensemble: TestEnsemble, ids: readonly number[]): Promise<void> {
   const servers = ids.map((id) => ensemble.process(id));
-  return waitUntilServing(servers, 120_000);
+  await waitUntilServing(servers, 120_000);
 }
 
 test("a good file has no errors, and its folder stays as it is", async () => {

@@ -32,16 +32,13 @@ function judgeEnsemble(facts: Facts): Outcome[] {
   const voters = members ? votersOf(members) : null;
   const others = running.filter(({ id }) => id !== null && voters?.includes(id) === false);
   const count = `${running.length - others.length} of ${voters?.length ?? facts.servers.length}`;
+  const noun = voters ? "voters" : "servers";
   const cure =
     running.length < facts.servers.length
       ? "Start the servers that are down: a majority of the voters must run"
       : "A majority of the voters must run and reach each other: see names, ids, lists and ports";
   return [
-    error(
-      [],
-      `The ensemble does not serve: it has no quorum. ${count} ${voters ? "voters" : "servers"} answered`,
-      cure,
-    ),
+    error([], `The ensemble does not serve: it has no quorum. ${count} ${noun} answered`, cure),
   ];
 }
 

@@ -46,7 +46,8 @@ export async function walkTree(
   }
   const [closed] = walk.closed;
   if (closed !== undefined) {
-    const reason = `ACLs hide parts of the tree (${formatCount(walk.closed.length)}), such as ${closed}`;
+    const count = formatCount(walk.closed.length);
+    const reason = `ACLs hide parts of the tree (${count}), such as ${closed}`;
     gaps.push(new Missing(reason, "give an identity that may read them, as with --auth-file"));
   }
   return { largest: walk.largest, gaps };
