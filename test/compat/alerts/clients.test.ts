@@ -126,13 +126,12 @@ describeWithPrometheus("Alerts of a server", () => {
       onTestFinished(() => server.kill());
       await waitUntilServing([server]);
       await servers.until(1, "ensemble_memory_limit_bytes", (bytes) => bytes === 1024 * MiB);
-      const used = () => servers.read(1, "process_resident_memory_bytes");
-      const limit = Math.round(1.5 * (await used()));
-      writeMemoryLimit(limits, limit);
+      const idleBytes = await servers.read(1, "process_resident_memory_bytes");
+      writeMemoryLimit(limits, Math.round(1.5 * idleBytes));
       const recording = await Recording.start(servers.addresses);
 
       const client = await servers.connect();
-      for (let count = 0; count < 300 && (await used()) < limit; count++) {
+      for (let count = 0; count < idleBytes / 1_000_000; count++) {
         await client.create(`/${count}`, Buffer.alloc(1_000_000, "x"));
       }
       await recording.hold(11);

@@ -122,7 +122,7 @@ describeWithPrometheus("Alerts of a server", () => {
     });
 
     test("report a sync that hangs", async () => {
-      const { servers, hang } = await start(1000);
+      const { servers, hang } = await start(3000);
       await servers.until(1, "ensemble_disk_stalled", (isStalled) => isStalled === 0);
       // The server drops its clients when it gives up, so their requests may or may not be there.
       const ignored = [...DISK_BOUND, "EnsembleRequestsPileUp"];
