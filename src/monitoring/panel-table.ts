@@ -36,7 +36,7 @@ function rate(metric: string, matchers = ""): string {
 
 const REQUESTS = "ensemble_request_duration_seconds";
 const p99 = (buckets: string): string => `histogram_quantile(0.99, ${buckets})`;
-const writeP99 = p99(`sum by (le) (${rate(`${REQUESTS}_bucket`, `,${WRITES}`)})`);
+const WRITE_P99 = p99(`sum by (le) (${rate(`${REQUESTS}_bucket`, `,${WRITES}`)})`);
 
 const health: readonly Panel[] = [
   {
@@ -59,7 +59,7 @@ const health: readonly Panel[] = [
   },
   {
     // Without writes the quantile is not a number, and the comparison drops it.
-    ...graph("Write latency, p99", "s", `${writeP99} >= 0`, ""),
+    ...graph("Write latency, p99", "s", `${WRITE_P99} >= 0`, ""),
     stat: { ifMissing: "No writes", colours: ["green", [0.1, "orange"], [0.5, "red"]] },
   },
   {
