@@ -37,3 +37,4 @@ export type {
   StoreSettings,
   TlsSettings,
 } from "./port-tls.ts";
+export { isSecretSetting } from "./shown-entries.ts";

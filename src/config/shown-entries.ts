@@ -5,8 +5,11 @@ import type { Property } from "./properties.ts";
 type ShownEntry = readonly [key: string, value: string];
 
 export function showEntry({ key, value }: Property): ShownEntry {
-  if (value.startsWith("digest:")) return [key, "***"];
-  return [key, /passw|secret|superDigest|operatorDigest/iu.test(key) ? "***" : value];
+  return [key, isSecretSetting(key, value) ? "***" : value];
+}
+
+export function isSecretSetting(key: string, value: string): boolean {
+  return value.startsWith("digest:") || /passw|secret|superDigest|operatorDigest/iu.test(key);
 }
 
 /** Lines that ZooKeeper's parser reads, but also passes on as system properties. */

@@ -34,3 +34,51 @@ export type { Owner, RecoveryOrder, SpecObject } from "./desired/index.ts";
 export { NetworkMemberAccess, operatorDigest } from "./members/index.ts";
 export { OperatorError } from "./operator-error.ts";
 export { startOperator } from "./start-operator.ts";
+
+// For commands that look at an ensemble on Kubernetes, or prepare one.
+export { MOMENT_FIELDS } from "./api/backup-schemas.ts";
+export type { Condition } from "./api/conditions.ts";
+export { findKeyProblems, isOperatorKey } from "./api/member-keys.ts";
+export { readStatus as readBackupStatus } from "./backup/backup-object.ts";
+export { BACKUP, JOB, RESTORE, SCHEDULE, STORE } from "./backup/resources.ts";
+export { ARCHIVES_LABEL, BACKUP_CONTAINER } from "./desired/backup-pods.ts";
+export { MEMBER_PORTS, OPERATOR_LABELS, memberLabels } from "./desired/child.ts";
+export { adminSecretName } from "./desired/identity.ts";
+export { memberHost, podName } from "./desired/member-names.ts";
+export { MEMBER_CONTAINER } from "./desired/pod-template.ts";
+export {
+  bundleName,
+  dialsTls,
+  memberTlsName,
+  ownAuthorityName,
+  requiredHost,
+  tlsEntries,
+} from "./desired/tls.ts";
+export {
+  KubeClient,
+  KubeConnection,
+  KubeError,
+  LEASE,
+  nameOf,
+  parseLease,
+  systemTimers,
+} from "./kube/index.ts";
+export type { KubeObject, Manifest, ResourceType } from "./kube/index.ts";
+export { mergeSettings } from "./member-settings.ts";
+export { askAdmin as sendAdminRequest } from "./members/admin-request.ts";
+export { surveyImport } from "./members/imported-servers.ts";
+export { operatorCredentials } from "./members/operator-digest.ts";
+export { describeTakenIds, firstFreeSid, hasRoom } from "./plan/import.ts";
+export { declaredPortOf } from "./reconcile/client-port.ts";
+export { labelsOf } from "./reconcile/cluster-reader.ts";
+export {
+  BUDGET,
+  CLAIM,
+  CONFIG_MAP,
+  ENSEMBLE,
+  EVENT,
+  OPTIONAL_CHILDREN,
+  POD,
+  SECRET,
+  STATEFUL_SET,
+} from "./reconcile/resources.ts";

@@ -101,7 +101,8 @@ export function findKeyProblems(config: Config): ReadonlyMap<string, string> {
   return problems;
 }
 
-function isOperatorKey(key: string): boolean {
+/** Whether the operator sets a key itself. */
+export function isOperatorKey(key: string): boolean {
   return (
     OPERATOR_KEYS.includes(key) || OPERATOR_KEY_PREFIXES.some((prefix) => key.startsWith(prefix))
   );

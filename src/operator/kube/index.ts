@@ -12,6 +12,7 @@ export { keyOf, nameOf } from "./kube-object.ts";
 export type { KubeObject, Manifest, ObjectName, ResourceType } from "./kube-object.ts";
 export { LeaderElection } from "./leader-election.ts";
 export type { LeaderElectionOptions } from "./leader-election.ts";
+export { LEASE, parseLease } from "./lease-record.ts";
 export { ObservedLease } from "./observed-lease.ts";
 export { ObjectCache } from "./object-cache.ts";
 export type { CachedType } from "./object-cache.ts";

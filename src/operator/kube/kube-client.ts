@@ -239,6 +239,19 @@ export class KubeClient {
     }
   }
 
+  /** Opens the log of an object. Only `signal` limits the time. */
+  openLog(
+    type: ResourceType,
+    name: ObjectName,
+    query: URLSearchParams,
+    signal: AbortSignal,
+  ): Promise<IncomingMessage> {
+    const path = `${objectPath(type, name)}/log?${query.toString()}`;
+    return this.#open({ method: "GET", path, signal }).catch((error: unknown) => {
+      throw KubeError.from(error, `GET ${path}`);
+    });
+  }
+
   /** Makes one call and reads its whole answer. */
   async #call(
     method: KubeRequest["method"],

@@ -56,20 +56,34 @@ export async function askImportedServer({
  * `signal` aborts first.
  */
 export async function readImport(
-  { servers, credentials }: ImportSource,
+  source: ImportSource,
   signal: AbortSignal,
 ): Promise<ImportReading> {
+  const servers: ImportedServer[] = [];
+  for await (const found of surveyImport(source, signal)) {
+    if ("kind" in found) return found;
+    servers.push(found);
+  }
+  return { kind: "servers", servers: servers.sort((left, right) => left.sid - right.sid) };
+}
+
+/** Yields each server that can be joined, and every problem, the most basic one first. */
+export async function* surveyImport(
+  { servers, credentials }: ImportSource,
+  signal: AbortSignal,
+): AsyncGenerator<ImportedServer | Problem> {
   const opened = await Promise.all(servers.map((address) => openSession(address, credentials)));
   const sessions = opened.filter((one): one is Session => "client" in one);
   try {
-    const failed = opened.find((one) => "kind" in one);
-    return failed ?? (await readMembers(sessions, signal));
+    yield* opened.filter((one) => "kind" in one);
+    if (servers.length === 0) yield problem("ServersUnreachable", "No old server is listed");
+    yield* readMembers(sessions, signal);
   } catch (error) {
     if (error instanceof ZkError) {
-      return problem("ServersUnreachable", `The old servers do not serve: ${error.message}`);
-    }
-    if (!signal.aborted) throw error;
-    return problem("ServersUnreachable", "The old servers do not answer in time");
+      yield problem("ServersUnreachable", `The old servers do not serve: ${error.message}`);
+    } else if (signal.aborted) {
+      yield problem("ServersUnreachable", "The old servers do not answer in time");
+    } else throw error;
   } finally {
     await Promise.all(sessions.map(({ client }) => client.close().catch(() => undefined)));
   }
@@ -97,32 +111,29 @@ async function openSession(
   }
 }
 
-async function readMembers(
+async function* readMembers(
   sessions: readonly Session[],
   signal: AbortSignal,
-): Promise<ImportReading> {
+): AsyncGenerator<ImportedServer | Problem> {
   const [first] = sessions;
-  if (first === undefined) return problem("ServersUnreachable", "No old server is listed");
+  if (first === undefined) return;
   const { client } = first;
   await client.sync("/", { signal });
   const lines = (await client.getConfig({ signal })).text.split("\n");
   if (lines.some((line) => line.startsWith("group."))) {
-    return problem("NotAnEnsemble", "The quorums of the old servers have groups and weights");
+    yield problem("NotAnEnsemble", "The quorums of the old servers have groups and weights");
   }
-  const found: ImportedServer[] = [];
-  for (const line of lines) {
+  const found = lines.flatMap((line) => {
     const sid = /^server\.(\d{1,15})=/u.exec(line)?.[1];
-    if (sid === undefined) continue;
-    const server = identify(Number(sid), line, sessions);
-    if ("kind" in server) return server;
-    found.push(server);
-  }
+    return sid === undefined ? [] : identify(Number(sid), line, sessions);
+  });
   if (found.length === 0) {
-    return problem("NotAnEnsemble", `${first.address} is a standalone server`);
+    yield problem("NotAnEnsemble", `${first.address} is a standalone server`);
+    return;
   }
-  found.sort((left, right) => left.sid - right.sid);
+  yield* found;
   const refusal = await findRefusal(client, signal);
-  return refusal ?? { kind: "servers", servers: found };
+  if (refusal !== null) yield refusal;
 }
 
 /**

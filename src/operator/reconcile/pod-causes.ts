@@ -6,11 +6,12 @@
 import { memberIdOf } from "../desired/index.ts";
 import { podName } from "../desired/member-names.ts";
 import { KubeError } from "../kube/index.ts";
-import type { KubeClient, KubeObject, ResourceType } from "../kube/index.ts";
+import type { KubeClient, KubeObject } from "../kube/index.ts";
 import type { ConditionFact } from "../plan/conditions.ts";
 import { sidsOf } from "../plan/ensemble-view.ts";
 import { memberContainerOf, whyUnscheduled } from "./observe-pods.ts";
 import type { Observation } from "./observe.ts";
+import { EVENT } from "./resources.ts";
 
 /** The cause that keeps a pod from running. */
 export interface PodCause {
@@ -18,9 +19,6 @@ export interface PodCause {
   readonly pod: string;
   readonly words: string;
 }
-
-/** Events of the core API, which the StatefulSet controller uses. */
-const EVENT: ResourceType = { group: "", version: "v1", kind: "Event", plural: "events" };
 
 /** The controller retries at least this often, so an older Event is about another pod. */
 const REFUSAL_MS = 20 * 60_000;

@@ -35,12 +35,15 @@ export const POD = typeOf("", "v1", "Pod");
 export const CLAIM = typeOf("", "v1", "PersistentVolumeClaim");
 export const CONFIG_MAP = typeOf("", "v1", "ConfigMap");
 export const SECRET = typeOf("", "v1", "Secret");
+export const BUDGET = typeOf("policy", "v1", "PodDisruptionBudget");
+/** Events of the core API, which the StatefulSet controller uses. */
+export const EVENT = typeOf("", "v1", "Event");
 
 /** The kinds of children of which there may be more than wanted. Surplus ones are deleted. */
 export const OPTIONAL_CHILDREN: readonly ResourceType[] = [
   typeOf("", "v1", "Service"),
   typeOf("", "v1", "ServiceAccount"),
-  { group: "policy", version: "v1", kind: "PodDisruptionBudget", plural: "poddisruptionbudgets" },
+  BUDGET,
   {
     group: "networking.k8s.io",
     version: "v1",
