@@ -1,4 +1,5 @@
 /** Public API of `cli/`: functions that add the commands to a program. */
+export { registerAdopt } from "./adopt.ts";
 export { registerBackup } from "./backup.ts";
 export { registerBlame } from "./blame.ts";
 export { registerCompletion } from "./completion.ts";
@@ -7,6 +8,7 @@ export { registerDoctor } from "./doctor.ts";
 export { addExamples } from "./examples.ts";
 export { layOutHelp } from "./help.ts";
 export { registerInspect } from "./inspect.ts";
+export { addKubectlCommands, registerKubectl } from "./kubectl.ts";
 export { registerMember } from "./member.ts";
 export { registerMirror } from "./mirror.ts";
 export { registerOperator } from "./operator.ts";

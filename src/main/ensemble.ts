@@ -7,11 +7,12 @@
 import "./node-floor.ts";
 import { hostname } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
+import { basename } from "node:path";
 import { inspect } from "node:util";
 import { CommanderError } from "commander";
 import { exitCodeOf } from "./exit-code.ts";
 import { commandOf, manifest, quickstartFile } from "./installation.ts";
-import { createProgram } from "./program.ts";
+import { createPlugin, createProgram } from "./program.ts";
 import { onRelayedSignal } from "./relayed-signals.ts";
 import { behaveAsServer, onStopSignal } from "./server-process.ts";
 import { StandardStreams } from "./standard-streams.ts";
@@ -46,7 +47,8 @@ let exitCode = 0;
 
 async function main(): Promise<void> {
   let describeServer = (): string => "";
-  const program = createProgram({
+  const isPlugin = basename(process.argv[1] ?? "").startsWith("kubectl-ensemble");
+  const program = (isPlugin ? createPlugin : createProgram)({
     stdin: process.stdin,
     stdout: process.stdout,
     stderr: process.stderr,

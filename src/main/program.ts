@@ -7,12 +7,15 @@ import {
   ExitCode,
   addExamples,
   layOutHelp,
+  addKubectlCommands,
+  registerAdopt,
   registerBackup,
   registerBlame,
   registerCompletion,
   registerDecrypt,
   registerDoctor,
   registerInspect,
+  registerKubectl,
   registerMember,
   registerMirror,
   registerOperator,
@@ -44,17 +47,14 @@ export interface ProgramDeps extends CommandDeps, ScriptDeps, Omit<ServeDeps, "l
 }
 
 export function createProgram(deps: ProgramDeps): Command {
-  const program = new Command("ensemble")
-    .description("A ZooKeeper-compatible coordination service that runs itself")
-    .version(deps.version, "-V, --version", "print the version")
-    .configureOutput({
-      outputError: (text, write) => write(text.replace(/^error: /u, "ensemble: ")),
-    })
-    .commandsGroup("Other:");
-  layOutHelp(setUsageExitCode(program, ExitCode.usage));
+  const program = createRoot("ensemble", deps).description(
+    "A ZooKeeper-compatible coordination service that runs itself",
+  );
   registerServingCommands(program, deps);
   registerStatus(program, deps);
   registerDataCommands(program, deps);
+  registerAdopt(program, deps);
+  registerKubectl(program, deps);
   registerCompletion(program, deps);
   registerVersion(program, deps);
   return addExamples(
@@ -62,6 +62,23 @@ export function createProgram(deps: ProgramDeps): Command {
     ["up", "Try three members on this machine"],
     ["shell -s zk1:2181 ls /", "Look at the nodes of any ensemble, also an Apache ZooKeeper one"],
   );
+}
+
+/** Builds the program that runs under the name `kubectl-ensemble`. */
+export function createPlugin(deps: ProgramDeps): Command {
+  const program = addKubectlCommands(createRoot("kubectl ensemble", deps), deps);
+  registerVersion(program, deps);
+  return program.helpCommand("help [command]", "print the options and examples of a command");
+}
+
+function createRoot(name: string, { version }: ProgramDeps): Command {
+  const program = new Command(name)
+    .version(version, "-V, --version", "print the version")
+    .configureOutput({
+      outputError: (text, write) => write(text.replace(/^error: /u, "ensemble: ")),
+    })
+    .commandsGroup("Other:");
+  return layOutHelp(setUsageExitCode(program, ExitCode.usage));
 }
 
 /** Adds the commands that run servers. */

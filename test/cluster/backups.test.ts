@@ -1,7 +1,7 @@
 /**
  * Backups on a real Kubernetes, as a user has them: a schedule that archives every moment, a
  * deletion that is undone in place under a connected client, and an ensemble that comes back from
- * its archive after its namespace was deleted.
+ * its archive after its namespace was deleted. The plugin for kubectl is tested on the same ensemble.
  */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { EnsembleClient } from "../../src/client/index.ts";
@@ -16,6 +16,7 @@ import {
   removeOperator,
 } from "./support/ensemble-on-cluster.ts";
 import { apply, get, kubectl } from "./support/kubectl.ts";
+import { testBrokenEnsemble, testHealthyEnsemble, testRestore } from "./support/plugin-tests.ts";
 import { HAS_PODS } from "./support/which-cluster.ts";
 
 const NAMESPACE = "backups";
@@ -164,6 +165,8 @@ describe.skipIf(!HAS_PODS)("The backups of an ensemble", () => {
     expect(archive).toBe((await ensemble.observe()).status?.ensembleUid);
   });
 
+  describe("and kubectl ensemble", () => testHealthyEnsemble(ensemble));
+
   test("are proven by the schedule", async () => {
     const isProven = async (): Promise<boolean> => {
       const { status } = await get<Seen>(`ensemblebackupschedule three -n ${NAMESPACE}`);
@@ -196,5 +199,10 @@ describe.skipIf(!HAS_PODS)("The backups of an ensemble", () => {
     const allowed = (await allowedBy("clusterrole ensemble-operator")).filter(isForBackups);
     const unused = allowed.filter((call) => !made.has(call) && !RARE.test(call));
     expect(unused).toEqual([]);
+  });
+
+  describe("and kubectl ensemble, when something is wrong", () => {
+    testRestore(ensemble);
+    testBrokenEnsemble(ensemble);
   });
 });

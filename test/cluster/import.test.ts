@@ -1,7 +1,9 @@
 /**
  * Imports an ensemble of ZooKeeper servers from outside the cluster while clients write and read.
- * The pods join the ensemble and take the place of the old servers, which then stop.
+ * The pods join the ensemble and take the place of the old servers, which then stop. The Ensemble
+ * is the one that `kubectl ensemble adopt` prints.
  */
+import { load as loadYaml } from "js-yaml";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { superUser } from "../compat/support/tree-dump.ts";
 import {
@@ -22,9 +24,14 @@ const FIRST_ORDINAL = 3;
 const ensemble = new EnsembleOnCluster(NAMESPACE, "zk", FIRST_ORDINAL);
 const GIVEN_UP = "import-given-up";
 
+interface Adopted {
+  readonly spec: { readonly bootstrap: { readonly import: object } };
+}
+
 describe.skipIf(!HAS_PODS)("An import", () => {
   let old: OldServers;
   let load: UnderLoad;
+  let adopted: Adopted;
 
   beforeAll(async () => {
     old = await OldServers.start();
@@ -33,11 +40,13 @@ describe.skipIf(!HAS_PODS)("An import", () => {
     const stringData = { username, password };
     for (const namespace of [NAMESPACE, GIVEN_UP]) {
       await apply({ apiVersion: "v1", kind: "Namespace", metadata: { name: namespace } });
-      const metadata = { name: "old-admin", namespace };
+      const metadata = { name: "zk-import", namespace };
       await apply({ apiVersion: "v1", kind: "Secret", metadata, stringData });
     }
     const addresses = [...old.addresses, ensemble.connectString];
     load = await UnderLoad.start(addresses.join(","), false);
+    const line = `ensemble adopt ${old.addresses.join(",")} --name zk --zoo-cfg ${old.zooCfg}`;
+    adopted = loadYaml(await kubectl(line)) as Adopted;
   }, PATIENCE_MS);
 
   afterAll(async () => {
@@ -48,13 +57,8 @@ describe.skipIf(!HAS_PODS)("An import", () => {
   }, PATIENCE_MS);
 
   async function want(takeOver: boolean, wanted = ensemble): Promise<void> {
-    await wanted.want({
-      replicas: 3,
-      storage: { size: "100Mi" },
-      config: { tickTime: 500, initLimit: 20, syncLimit: 10 },
-      resources: { requests: { cpu: "10m", memory: "64Mi" } },
-      bootstrap: { import: { servers: old.addresses, authSecretName: "old-admin", takeOver } },
-    });
+    const { spec } = adopted;
+    await wanted.want({ ...spec, bootstrap: { import: { ...spec.bootstrap.import, takeOver } } });
   }
 
   test("leaves the old servers working when its namespace is deleted midway", async () => {

@@ -122,4 +122,13 @@ describe.skipIf(!HAS_PODS)("An ensemble without TLS", () => {
     await kubectl(`annotate pod -l ensemble.dev/archives=zk -n ${NAMESPACE} example.com/look=now`);
     await untilArchiverFollowsWithTls();
   });
+
+  test("lets the plugin in, which finds the CA and a certificate by itself", async () => {
+    const [identities, status] = await Promise.all([
+      kubectl(`ensemble shell -n ${NAMESPACE} -- whoami`),
+      kubectl(`ensemble status -n ${NAMESPACE} --json`),
+    ]);
+    expect(identities).toContain("CN=zk");
+    expect(JSON.parse(status)).toMatchObject({ state: "well", mayFail: 1, unknown: [] });
+  });
 });

@@ -6,6 +6,7 @@ import { NetworkMemberAccess } from "../../src/operator/index.ts";
 import { connect } from "../support/strict-client.ts";
 import { installApacheZooKeeper } from "./support/apache-zookeeper.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
+import { runAdopt } from "./support/run-adopt.ts";
 import { ServerGroup } from "./support/server-group.ts";
 import { superUser } from "./support/tree-dump.ts";
 import type { ZooCfg } from "./support/member-layout.ts";
@@ -50,19 +51,39 @@ await describeWithPeers("Apache servers that are to be imported", [installApache
         expect(await read(group, [1, 2, 3], credentials)).toMatchObject({ reason: "NotAllowed" });
       }
       expect(await read(group, [1, 2])).toMatchObject({ reason: "ServersUnlisted" });
+      // The lines of these servers have no client ports, so the others cannot be found.
+      const { blockers, stdout, stderr } = await runAdopt(group.addressOf(1));
+      expect(blockers).toEqual(["ServersUnlisted", "ServersUnlisted", "Loopback"]);
+      expect(stdout).toContain("tickTime: '500'");
+      expect(stdout).not.toContain("extendedTypesEnabled");
+      expect(stderr).toContain("kubectl create secret generic zookeeper-import");
+      expect(stderr).toContain("Settings may be missing");
       expect(await configOf(group)).toBe(before);
       await group.kill([3]);
       expect(await read(group)).toMatchObject({ reason: "ServersUnreachable" });
+      expect((await runAdopt(group.connectString)).blockers).toEqual([
+        "ServersUnreachable",
+        "Loopback",
+      ]);
     });
   });
 
   test("an ensemble that does not allow reconfiguration is refused as ReconfigDisabled", async () => {
-    const group = await startGroup(2);
+    const group = await startGroup(2, { extendedTypesEnabled: true });
     expect(await read(group)).toMatchObject({ reason: "ReconfigDisabled" });
+    const { blockers, stdout, stderr } = await runAdopt(group.connectString);
+    expect(blockers).toEqual(["ReconfigDisabled", "Loopback"]);
+    expect(stderr).toContain("reconfigEnabled=true: set it and restart them");
+    expect(stdout).toContain("replicas: 3");
+    expect(stdout).toContain("extendedTypesEnabled: 'true'");
   });
 
   test("a standalone server is refused as NotAnEnsemble", async () => {
     const group = await startGroup(1, { reconfigEnabled: true });
     expect(await read(group)).toMatchObject({ reason: "NotAnEnsemble" });
+    expect(await runAdopt(group.connectString)).toMatchObject({
+      status: 1,
+      blockers: ["NotAnEnsemble"],
+    });
   });
 });

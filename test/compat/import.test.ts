@@ -2,18 +2,25 @@
  * The operator imports a live ZooKeeper ensemble under load. Its own reconcile logic runs on a fake
  * API server, with real `ensemble member` processes as pods. Members and old servers form one
  * ensemble for a while. Then the old servers leave, and stop. No acknowledged write is lost, and no
- * session ends.
+ * session ends. The Ensemble is the one that `ensemble adopt` prints.
  */
+import { appendFile, writeFile } from "node:fs/promises";
+import path from "node:path";
+import { load as loadYaml } from "js-yaml";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { parseEnsemble } from "../../src/operator/index.ts";
 import { dumpTree } from "../integration/support/tree-dump.ts";
 import { Workload } from "../integration/support/workload.ts";
 import { findViolations } from "../integration/support/write-history.ts";
+import { findSecrets } from "../support/secrets/find-secrets.ts";
 import { connect } from "../support/strict-client.ts";
 import { installApacheZooKeeper } from "./support/apache-zookeeper.ts";
 import { installKazoo } from "./support/kazoo.ts";
 import { LoopbackOperator } from "./support/loopback-operator.ts";
+import { findFreePorts } from "./support/ports.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
 import { Resident, untouched } from "./support/resident.ts";
+import { runAdopt } from "./support/run-adopt.ts";
 import { ServerGroup } from "./support/server-group.ts";
 import { superUser } from "./support/tree-dump.ts";
 
@@ -25,9 +32,18 @@ await describeWithPeers("An import by the operator", [installApacheZooKeeper, in
   let operator: LoopbackOperator;
   let load: Workload;
   let resident: Resident;
+  let adminPorts: number[];
+  let adopted: { readonly bootstrap: { readonly import: object } };
 
   beforeAll(async () => {
-    group = await ServerGroup.layOut(3, { reconfigEnabled: true, ...superUser.config });
+    const config = { reconfigEnabled: true, snapCount: 77_000, ...superUser.config };
+    const jvmFlags = ["-Djute.maxbuffer=2000000", "-Dzookeeper.extendedTypesEnabled=true"];
+    group = await ServerGroup.layOut(3, config, { jvmFlags });
+    adminPorts = await findFreePorts(3);
+    for (const [index, { zooCfgPath }] of group.members.entries()) {
+      const place = `admin.serverAddress=127.0.0.1\nadmin.serverPort=${adminPorts[index]!}\n`;
+      await appendFile(zooCfgPath, `admin.enableServer=true\n${place}`);
+    }
     await group.start("apache");
     operator = await LoopbackOperator.start();
     const all = [group.connectString, ...NEW.map((sid) => operator.pods.addressOf(sid))].join(",");
@@ -45,16 +61,34 @@ await describeWithPeers("An import by the operator", [installApacheZooKeeper, in
     const [user = "", password = ""] = superUser.auth.split(":");
     const encode = (text: string): string => Buffer.from(text).toString("base64");
     const data = { username: encode(user), password: encode(password) };
-    operator.server.put("secrets", "old-admin", { data });
-    operator.want({
-      replicas: 3,
-      config: { tickTime: 500, initLimit: 20, syncLimit: 10 },
-      bootstrap: {
-        import: { servers: addresses(), authSecretName: "old-admin", takeOver },
-      },
-    });
+    operator.server.put("secrets", "zk-import", { data });
+    operator.want({ ...adopted, bootstrap: { import: { ...adopted.bootstrap.import, takeOver } } });
   };
-  const addresses = (): string[] => OLD.map((id) => group.addressOf(id));
+
+  test("adopt prints a valid Ensemble with the settings of the old servers", async () => {
+    const authFile = path.join(group.member(1).folder, "login");
+    await writeFile(authFile, `digest:${superUser.auth}\n`);
+    const flags = ["--name", "zk", "--auth-file", authFile, "--admin-port", adminPorts.join(",")];
+    const { status, stdout, stderr, blockers } = await runAdopt(group.connectString, ...flags);
+    // Real pods could not reach these servers. The processes of this test can.
+    expect({ status, blockers }).toEqual({ status: 1, blockers: ["Loopback"] });
+    const { spec } = parseEnsemble(stdout, "the output");
+    expect(spec.replicas).toBe(3);
+    expect(spec.bootstrap.import).toEqual({
+      servers: OLD.map((id) => group.addressOf(id)),
+      authSecretName: "zk-import",
+      takeOver: false,
+    });
+    expect(spec.config).toMatchObject({
+      tickTime: "500",
+      snapCount: "77000",
+      extendedTypesEnabled: "true",
+      "jute.maxbuffer": "2000000",
+    });
+    expect(stderr).toContain("superDigest: Left out, because it is a secret");
+    expect(findSecrets(stdout + stderr)).toEqual([]);
+    adopted = (loadYaml(stdout) as { spec: typeof adopted }).spec;
+  });
 
   test("new members join the old ensemble without a vote", async () => {
     want(false);

@@ -1,6 +1,6 @@
 /** Connects a command to an ensemble, with the servers and identities that the user gives. */
 import { connect, fixedSession } from "../../client/index.ts";
-import type { ClientOptions, EnsembleClient } from "../../client/index.ts";
+import type { ClientOptions, EnsembleClient, TlsOptions } from "../../client/index.ts";
 import { readMs } from "../option-values.ts";
 import type { Environment } from "./access-options.ts";
 import { explainNoServer } from "./explain-no-server.ts";
@@ -12,6 +12,8 @@ const BYTES_MAX = 1024 ** 3;
 
 export interface ConnectFlags extends ServerFlags {
   readonly auth?: readonly string[];
+  /** TLS options that a command has completed itself. They replace those of the flags. */
+  readonly tlsOptions?: TlsOptions | undefined;
 }
 
 /**
@@ -45,5 +47,6 @@ export async function connectByFlags(
 export function accessOf(flags: ConnectFlags, env: Environment): Access {
   const given = (flags.auth ?? []).map((text) => readIdentity("--auth", text));
   const access = readAccess(flags, env);
-  return { ...access, auth: [...given, ...access.auth] };
+  const { tlsOptions: tls } = flags;
+  return { ...access, ...(tls !== undefined && { tls }), auth: [...given, ...access.auth] };
 }

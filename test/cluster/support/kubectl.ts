@@ -4,12 +4,16 @@
  */
 import { execFile } from "node:child_process";
 import { delimiter, join } from "node:path";
+import { fileURLToPath } from "node:url";
 import { cachedPath } from "../../compat/support/cache.ts";
 
 /** The folder in which the recipe in `kubernetes/` keeps its builds and the running cluster. */
 export const CLUSTER_HOME = process.env["CLUSTER_HOME"] ?? cachedPath("cluster");
 
 const KUBECONFIG = join(CLUSTER_HOME, "kubeconfig");
+
+/** Has the plugin of this clone. */
+const OWN_PROGRAMS = fileURLToPath(new URL("../../../bin", import.meta.url));
 
 const OUTPUT_BYTES_MAX = 64 * 1024 * 1024;
 
@@ -20,12 +24,16 @@ export interface Ran {
   readonly stderr: string;
 }
 
+/** The environment in which the cluster's programs find the cluster and the plugin. */
+export function clusterEnv(): NodeJS.ProcessEnv {
+  const path = [join(CLUSTER_HOME, "bin"), OWN_PROGRAMS, process.env["PATH"]].join(delimiter);
+  return { ...process.env, PATH: path, CLUSTER_HOME, KUBECONFIG };
+}
+
 /** Runs a program, with the cluster's programs first in the path. Resolves for any exit code. */
 export function run(program: string, args: readonly string[], input = ""): Promise<Ran> {
-  const path = [join(CLUSTER_HOME, "bin"), process.env["PATH"]].join(delimiter);
-  const env = { ...process.env, PATH: path, CLUSTER_HOME, KUBECONFIG };
   return new Promise((resolve, reject) => {
-    const options = { env, maxBuffer: OUTPUT_BYTES_MAX };
+    const options = { env: clusterEnv(), maxBuffer: OUTPUT_BYTES_MAX };
     const child = execFile(program, args, options, (error, stdout, stderr) => {
       const code = error === null ? 0 : error.code;
       if (typeof code === "number") resolve({ code, stdout, stderr });

@@ -55,6 +55,11 @@ export class OldServers {
     return IDS.map((id) => `${CLUSTER_ADDRESS}:${clientPortOf(id)}`);
   }
 
+  /** The configuration file of the first server. */
+  get zooCfg(): string {
+    return path.join(this.#folder, "1", "zoo.cfg");
+  }
+
   /** Stops the servers gracefully. */
   async stop(): Promise<void> {
     await Promise.all(this.#processes.map((server) => server.stop()));

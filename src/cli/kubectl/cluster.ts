@@ -1,0 +1,101 @@
+/**
+ * One namespace of a Kubernetes cluster, with the caller's own rights. Every method throws a
+ * `CommandError` that names the missing right, object or connection.
+ */
+import type { Readable } from "node:stream";
+import type { KubeConfig } from "@kubernetes/client-node";
+import { KubeClient, KubeConnection, POD, systemTimers } from "../../operator/index.ts";
+import type { KubeObject, Manifest, ResourceType } from "../../operator/index.ts";
+import type { Environment } from "../access/access-options.ts";
+import { wrongValue } from "../option-values.ts";
+import { explainFailure } from "./cluster-error.ts";
+import type { Call } from "./cluster-error.ts";
+import { loadKubeconfig } from "./kubeconfig.ts";
+import type { ClusterFlags } from "./kubeconfig.ts";
+
+const REQUEST_TIMEOUT_MS = 15_000;
+const FIELD_MANAGER = "kubectl-ensemble";
+const NODE: ResourceType = { group: "", version: "v1", kind: "Node", plural: "nodes" };
+
+export class Cluster {
+  readonly config: KubeConfig;
+  readonly namespace: string;
+  readonly #client: KubeClient;
+
+  private constructor(config: KubeConfig, namespace: string, client: KubeClient) {
+    this.config = config;
+    this.namespace = namespace;
+    this.#client = client;
+  }
+
+  /** Makes no request yet. */
+  static open(flags: ClusterFlags, env: Environment): Cluster {
+    const config = loadKubeconfig(flags, env);
+    const { namespace = config.getContextObject(config.currentContext)?.namespace ?? "default" } =
+      flags;
+    // An empty name would mean all namespaces.
+    if (!/^[a-z0-9-]{1,63}$/u.test(namespace)) {
+      throw wrongValue("--namespace", namespace, "lower-case letters, digits and '-'");
+    }
+    const connection = new KubeConnection(config, systemTimers);
+    const client = new KubeClient(connection, systemTimers, REQUEST_TIMEOUT_MS);
+    return new Cluster(config, namespace, client);
+  }
+
+  /** Returns another namespace of the same cluster. */
+  in(namespace: string): Cluster {
+    return new Cluster(this.config, namespace, this.#client);
+  }
+
+  get(type: ResourceType, name: string): Promise<KubeObject> {
+    const work = this.#client.get(type, { namespace: this.namespace, name });
+    return this.explain({ verb: "get", type, name }, work);
+  }
+
+  getNode(name: string): Promise<KubeObject> {
+    const call = { verb: "get", type: NODE, name, namespace: undefined } as const;
+    return this.explain(call, this.#client.get(NODE, { name }));
+  }
+
+  /** Returns the objects that have all these labels. */
+  async list(type: ResourceType, labels: object = {}): Promise<readonly KubeObject[]> {
+    const labelSelector = Object.entries(labels)
+      .map((label) => label.join("="))
+      .join(",");
+    const work = this.#client.list(type, { namespace: this.namespace, labelSelector });
+    return (await this.explain({ verb: "list", type }, work)).objects;
+  }
+
+  create(type: ResourceType, manifest: Manifest): Promise<KubeObject> {
+    const work = this.#client.create(type, manifest, FIELD_MANAGER);
+    return this.explain({ verb: "create", type, name: manifest.metadata.name }, work);
+  }
+
+  /** Sets one field of exactly this object. @param path - a JSON pointer. */
+  async set(type: ResourceType, object: KubeObject, path: string, value: string): Promise<void> {
+    const work = this.#client.patch(type, object.metadata, [{ op: "add", path, value }]);
+    await this.explain({ verb: "patch", type, name: object.metadata.name }, work);
+  }
+
+  /** Deletes exactly this object. */
+  delete(type: ResourceType, { metadata }: KubeObject): Promise<void> {
+    const work = this.#client.delete(type, metadata, { uid: metadata.uid });
+    return this.explain({ verb: "delete", type, name: metadata.name }, work);
+  }
+
+  /** Opens the log of a pod. */
+  openLog(name: string, query: URLSearchParams, signal: AbortSignal): Promise<Readable> {
+    const work = this.#client.openLog(POD, { namespace: this.namespace, name }, query, signal);
+    return this.explain({ verb: "get", type: POD, subresource: "log", name }, work);
+  }
+
+  /** Returns the result of a call, and explains its `KubeError`. */
+  async explain<T>(call: Call, work: Promise<T>): Promise<T> {
+    try {
+      return await work;
+    } catch (error) {
+      const server = this.config.getCurrentCluster()?.server ?? "";
+      throw explainFailure(error, { namespace: this.namespace, ...call }, server);
+    }
+  }
+}

@@ -1,0 +1,61 @@
+/** What all commands of `kubectl ensemble` have in common: the name, and kubectl's options. */
+import { Option } from "commander";
+import type { Command } from "commander";
+import { addExamples } from "../examples.ts";
+import type { Example } from "../examples.ts";
+import type { CommandDeps } from "../output/command-deps.ts";
+
+export interface KubectlDeps extends CommandDeps {
+  readonly version: string;
+}
+
+export interface Definition<Flags> {
+  readonly name: string;
+  readonly group: "Run:" | "Look:" | "Data:" | "Backup:";
+  readonly summary: string;
+  /** More sentences for the command's own help. */
+  readonly details?: string;
+  /** Their lines begin after the name of the command. */
+  readonly examples: readonly Example[];
+  /** Loads the code of the command. */
+  readonly load: () => Promise<
+    (ensemble: string | undefined, flags: Flags, deps: KubectlDeps) => Promise<void>
+  >;
+}
+
+export type Define = <Flags>(definition: Definition<Flags>) => Command;
+
+/** Returns the function that adds a command to `parent`. */
+export function definerFor(parent: Command, prefix: string, deps: KubectlDeps): Define {
+  return <Flags>({ name, group, summary, details, examples, load }: Definition<Flags>) => {
+    const command: Command = parent
+      .command(name)
+      .helpGroup(group)
+      .summary(summary)
+      .description(
+        [`${summary.charAt(0).toUpperCase()}${summary.slice(1)}.`, details ?? []].flat().join(" "),
+      )
+      .argument("[name]", "the Ensemble, if the namespace has several")
+      .action(async (ensemble: string | undefined) => {
+        await (
+          await load()
+        )(ensemble, command.optsWithGlobals() as Flags, deps);
+      });
+    const lines = examples.map(([line, meaning]): Example => [
+      `${prefix}${name} ${line}`.trim(),
+      meaning,
+    ]);
+    return addExamples(addClusterOptions(command), ...lines);
+  };
+}
+
+/** As with kubectl, these options may stand before or after the command. */
+export function addClusterOptions(command: Command): Command {
+  const options = [
+    new Option("-n, --namespace <name>", "the namespace (default: that of the context)"),
+    new Option("--context <name>", "the context of the kubeconfig"),
+    new Option("--kubeconfig <file>", "the kubeconfig (default: $KUBECONFIG, or ~/.kube/config)"),
+  ];
+  for (const option of options) command.addOption(option.helpGroup("Cluster:"));
+  return command;
+}

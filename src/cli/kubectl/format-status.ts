@@ -1,0 +1,118 @@
+/** Prints the result of `kubectl ensemble status` for people. */
+import type { Condition } from "../../operator/index.ts";
+import type { Paint } from "../output/output.ts";
+import { formatTable } from "../output/table.ts";
+import { escapeLine } from "../output/terminal-text.ts";
+import { formatCount, formatDuration, orDash } from "../output/units.ts";
+import type { MemberRow } from "./member-rows.ts";
+import type { EnsembleStatus } from "./read-status.ts";
+
+const tones = { well: "good", degraded: "warning", down: "bad" } as const;
+const heading = [
+  "POD",
+  "ID",
+  "ROLE",
+  "STATE",
+  "LAG",
+  "WRITE P99",
+  "SYNC",
+  "CLIENTS",
+  "RESTARTS",
+  "NODE",
+  "ZONE",
+];
+const LABEL_WIDTH = 12;
+
+export function formatStatus(status: EnsembleStatus, paint: Paint): string[] {
+  const { state, name, namespace, reason, members, unknown, next } = status;
+  const rows = members.map((member) => formatRow(member, paint));
+  const details = members.flatMap(({ pod, detail, isWell }) =>
+    isWell || detail === null ? [] : `${pod}: ${detail}`,
+  );
+  const section = (label: string, lines: readonly string[]): string[] =>
+    lines.map(
+      (line, index) => (index === 0 ? `${label}:` : "").padEnd(LABEL_WIDTH) + escapeLine(line),
+    );
+  return [
+    `${paint(tones[state], state.toUpperCase())}  ${namespace}/${name} ${reason}`,
+    "",
+    ...(rows.length === 0 ? [] : [...formatTable(heading, rows), ""]),
+    ...section("Members", details),
+    ...section("Conditions", describeConditions(status.conditions)),
+    ...section("Operator", describeOperator(status)),
+    ...section("Budget", describeBudget(status)),
+    ...section("Backup", describeBackups(status)),
+    ...section("Unknown", unknown).map((line) => paint("weak", line)),
+    ...section("Next", [next ?? "nothing to do"]).map((line) => paint("strong", line)),
+  ];
+}
+
+function formatRow(member: MemberRow, paint: Paint): string[] {
+  const state = escapeLine(member.state);
+  return [
+    member.pod,
+    String(member.id),
+    escapeLine(member.role ?? "-"),
+    member.isWell ? state : paint("bad", state),
+    orDash(member.lag, formatCount),
+    orDash(member.writeP99Ms, formatDuration),
+    orDash(member.syncMeanMs, formatDuration),
+    orDash(member.clients, formatCount),
+    orDash(member.restarts, formatCount),
+    member.node ?? "-",
+    member.zone ?? "-",
+  ];
+}
+
+/** Lists only the conditions that are not as wanted. */
+function describeConditions(conditions: readonly Condition[]): string[] {
+  const isFine = ({ type, status, reason }: Condition): boolean => {
+    if (type === "Progressing") return reason === "AsWanted";
+    if (type === "ScaleAllowed" || type === "Stalled") return true;
+    return status === (type === "Degraded" ? "False" : "True");
+  };
+  const notable = Map.groupBy(
+    conditions.filter((one) => !isFine(one)),
+    ({ message }) => message,
+  );
+  const lines = Array.from(notable, ([message, group]) => {
+    const [{ type, status, reason }] = group as [Condition];
+    return `${type}=${status} ${reason}: ${message}`;
+  });
+  return lines.length > 0 || conditions.length === 0 ? lines : ["all as wanted"];
+}
+
+function describeOperator({ operator, isPaused, isHibernated, version }: EnsembleStatus): string[] {
+  const parts = [
+    operator?.isRunning === true && "runs",
+    operator?.isRunning === false && "DOES NOT RUN, so the conditions may be old",
+    isPaused && "PAUSED by spec.paused",
+    isHibernated && "HIBERNATED by spec.hibernated",
+    version !== null && `members have version ${version}`,
+  ].filter((part) => part !== false);
+  return parts.length === 0 ? [] : [parts.join("; ")];
+}
+
+function describeBudget({ budget }: EnsembleStatus): string[] {
+  if (budget === null) return [];
+  const count = budget.disruptionsAllowed;
+  if (count === null) return ["none: a drain may evict all pods"];
+  return [count === 0 ? "no pod may be evicted now" : `${count} pod may be evicted`];
+}
+
+function describeBackups({ backups, time }: EnsembleStatus): string[] {
+  if (backups === null) return [];
+  const ago = (then: string): string =>
+    `${formatDuration(Math.max(1000, Date.parse(time) - Date.parse(then)))} ago`;
+  const { schedules, lastTime, restores } = backups;
+  return [
+    lastTime === null ? "none yet" : `last ${ago(lastTime)}`,
+    ...schedules.map(({ name, phase, message, lastVerifiedTime }) => {
+      const verified =
+        lastVerifiedTime === null ? "not verified yet" : `verified ${ago(lastVerifiedTime)}`;
+      const state = phase === "Archiving" ? "archives every change" : `${phase}: ${message}`;
+      return `schedule ${name}: ${state}; ${verified}`;
+    }),
+    ...restores.map(({ name, phase, message }) => `restore ${name}: ${phase}: ${message}`),
+  ];
+}

@@ -1,0 +1,54 @@
+/** `kubectl ensemble backup`: creates an `EnsembleBackup`, and waits until it is complete. */
+import { BACKUP } from "../../operator/index.ts";
+import type { CommandDeps } from "../output/command-deps.ts";
+import { CommandError } from "../output/command-error.ts";
+import { Output } from "../output/output.ts";
+import {
+  PhaseWaiter,
+  buildManifest,
+  chooseStore,
+  describeMoment,
+  formatManifest,
+  requireOperator,
+} from "./backup-objects.ts";
+import type { BackupFlags } from "./backup-objects.ts";
+import { attempt } from "./cluster-error.ts";
+import { escapeLine } from "../output/terminal-text.ts";
+import { findEnsemble, requireObject } from "./find-ensemble.ts";
+
+export async function runBackup(
+  given: string | undefined,
+  flags: BackupFlags,
+  deps: CommandDeps,
+): Promise<void> {
+  const output = new Output(flags, deps);
+  const waiter = new PhaseWaiter(flags, deps, output);
+  const target = await findEnsemble(given, flags, deps.env);
+  requireObject(target);
+  const { cluster, ensemble } = target;
+  const store = await chooseStore(target, flags.store);
+  const naming = { name: flags.name, wallMs: deps.clock.wallMs() };
+  const manifest = buildManifest(BACKUP, target, naming, { store });
+  if (flags.dryRun === true) return output.result(manifest, formatManifest);
+  if (ensemble.spec.hibernated) {
+    const message = `${target.name} is hibernated, so no member can send its data`;
+    throw new CommandError("conditionNotMet", message);
+  }
+  await requireOperator(target, deps);
+  const object = await cluster.create(BACKUP, manifest);
+  const { name } = object.metadata;
+  output.remark(`Created ${BACKUP.kind} ${name}, for the store ${store}`);
+  const outcome = await attempt(waiter.until(() => cluster.get(BACKUP, name), "Complete"));
+  if (outcome instanceof CommandError) {
+    const look = `kubectl get ensemblebackup/${name} -n ${cluster.namespace}`;
+    throw new CommandError(outcome.code, `${outcome.message}\nThe backup continues: ${look}`);
+  }
+  // The operator would start a refused backup whenever the reason is gone.
+  if (outcome.phase === "Refused") await attempt(cluster.delete(BACKUP, object));
+  if (outcome.phase !== "Complete") {
+    throw new CommandError("refused", `The backup has failed: ${escapeLine(outcome.message)}`);
+  }
+  output.result({ ...outcome, store }, (result) => [
+    `The backup ${result.name} in the store ${result.store} has ${describeMoment(result)}`,
+  ]);
+}

@@ -1,0 +1,77 @@
+/** `kubectl ensemble doctor`: the doctor's checks, with what Kubernetes knows about the pods. */
+import { CHECK_NAMES } from "../doctor/check-names.ts";
+import { chosenChecks } from "../doctor/doctor-options.ts";
+import type { DoctorFlags } from "../doctor/doctor-options.ts";
+import type { Facts, ServerFacts } from "../doctor/facts.ts";
+import { gatherEnsemble } from "../doctor/gather/gather-ensemble.ts";
+import type { GatherOptions } from "../doctor/gather/gather-options.ts";
+import { judge } from "../doctor/judge.ts";
+import { printReport } from "../doctor/print-report.ts";
+import { showDiagnosis } from "../doctor/run-doctor.ts";
+import { readCount } from "../option-values.ts";
+import type { CommandDeps } from "../output/command-deps.ts";
+import { Output } from "../output/output.ts";
+import { escapeLine } from "../output/terminal-text.ts";
+import { Gaps } from "./cluster-error.ts";
+import { placePods } from "./cluster-state.ts";
+import { findEnsemble } from "./find-ensemble.ts";
+import type { Target } from "./find-ensemble.ts";
+import type { ClusterFlags } from "./kubeconfig.ts";
+import { chooseOptions } from "./live-members.ts";
+import { listMemberPods } from "./member-pods.ts";
+import { MemberPorts, requireRunning } from "./reach-members.ts";
+
+type Tools = CommandDeps & { readonly output: Output; readonly gaps: Gaps };
+
+export async function runDoctor(
+  name: string | undefined,
+  flags: DoctorFlags & ClusterFlags,
+  deps: CommandDeps,
+): Promise<void> {
+  const scope = { checks: chosenChecks(flags), nodesMax: readCount("--max-nodes", flags.maxNodes) };
+  const target = await findEnsemble(name, flags, deps.env);
+  const [output, gaps] = [new Output(flags, deps), new Gaps()];
+  const facts = await gatherFacts(target, flags, scope, { ...deps, output, gaps });
+  for (const reason of gaps.reasons) output.remark(`Zones are not checked. ${escapeLine(reason)}`);
+  deps.setExitCode(showDiagnosis(facts, flags, output));
+}
+
+/** Returns the lines for a report. The check that reads nodes is left out. */
+export async function describeDiagnosis(
+  target: Target,
+  flags: object,
+  tools: Tools,
+): Promise<string[]> {
+  const checks = CHECK_NAMES.filter((check) => check !== "too-large");
+  const facts = await gatherFacts(target, flags, { checks, nodesMax: 0 }, tools);
+  return printReport(judge(facts, checks), (_, text) => text, true);
+}
+
+async function gatherFacts(
+  target: Target,
+  flags: object,
+  scope: Pick<GatherOptions, "checks" | "nodesMax">,
+  { env, clock, output, gaps }: Tools,
+): Promise<Facts> {
+  const pods = await placePods(target, await listMemberPods(target), gaps);
+  requireRunning(target, pods);
+  const access = await chooseOptions(target, flags, env);
+  const members = (await new MemberPorts(target).reach(pods)).map((member, index) => {
+    const { node, zone } = pods[index]!;
+    return { ...member, placement: { node: node ?? undefined, zone: zone ?? undefined } };
+  });
+  const facts = await gatherEnsemble(members, {
+    ...scope,
+    access,
+    clock,
+    progress: output.progress,
+  });
+  const servers = facts.servers.map((server, index): ServerFacts => {
+    const { isRunning, state } = pods[index]!;
+    const message = `its pod is ${state}`;
+    return isRunning
+      ? server
+      : { ...server, state: { kind: "silent", code: "connectionRefused", message } };
+  });
+  return { ...facts, servers };
+}

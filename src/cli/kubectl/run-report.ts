@@ -1,0 +1,122 @@
+/**
+ * `kubectl ensemble report`: one archive with all that somebody needs to find a problem. It has no
+ * data of nodes and no secrets. What the caller may not read is left out, and listed.
+ */
+import { rm, writeFile } from "node:fs/promises";
+import { Readable } from "node:stream";
+import { buffer } from "node:stream/consumers";
+import { createGzip } from "node:zlib";
+import { dump } from "js-yaml";
+import { pack } from "tar-stream";
+import { errnoOf } from "../../base/index.ts";
+import { FileError } from "../../files/index.ts";
+import { readDuration } from "../option-values.ts";
+import type { CommandDeps } from "../output/command-deps.ts";
+import { CommandError } from "../output/command-error.ts";
+import { formatJsonLine } from "../output/json-line.ts";
+import { Output } from "../output/output.ts";
+import type { OutputFlags, Paint } from "../output/output.ts";
+import { escapeLine } from "../output/terminal-text.ts";
+import { formatBytes } from "../output/units.ts";
+import { formatStamp } from "./backup-objects.ts";
+import { Gaps } from "./cluster-error.ts";
+import { findEnsemble } from "./find-ensemble.ts";
+import type { Target } from "./find-ensemble.ts";
+import { formatStatus } from "./format-status.ts";
+import type { ClusterFlags } from "./kubeconfig.ts";
+import { MemberPorts } from "./reach-members.ts";
+import { readStatus } from "./read-status.ts";
+import { Redactor } from "./redact.ts";
+import { readEvents, readObjects } from "./report-objects.ts";
+import { readLogs, readPages } from "./report-pods.ts";
+import type { ReportFile } from "./report-pods.ts";
+import { describeDiagnosis } from "./run-doctor.ts";
+
+export interface ReportFlags extends ClusterFlags, OutputFlags {
+  readonly output?: string;
+  readonly since: string;
+}
+
+const plain: Paint = (_, text) => text;
+
+export async function runReport(
+  name: string | undefined,
+  flags: ReportFlags,
+  deps: CommandDeps,
+): Promise<void> {
+  readDuration("--since", flags.since);
+  const target = await findEnsemble(name, flags, deps.env);
+  const output = new Output(flags, deps);
+  const folder = `${target.name}-report-${formatStamp(deps.clock.wallMs())}`;
+  const file = flags.output ?? `${folder}.tar.gz`;
+  const gaps = new Gaps();
+  const files = await collect(target, flags, { ...deps, output, gaps });
+  const missing = gaps.reasons;
+  if (missing.length > 0) files.push(["missing.txt", `${missing.join("\n")}\n`]);
+  const bytes = await writeArchive(file, folder, files);
+  output.result({ file, bytes, entries: files.map(([entry]) => entry), missing }, (result) => [
+    `Wrote ${result.file}: ${result.entries.length} files, ${formatBytes(result.bytes)}.`,
+    "It has no data of nodes and no secrets. It has addresses, names, and the paths of some nodes.",
+    ...(result.missing.length === 0 ? [] : ["Left out:"]),
+    ...result.missing.map((reason) => `  ${escapeLine(reason)}`),
+  ]);
+}
+
+async function collect(
+  target: Target,
+  flags: ReportFlags,
+  deps: CommandDeps & { readonly output: Output; readonly gaps: Gaps },
+): Promise<ReportFile[]> {
+  const { gaps, output } = deps;
+  const step = (what: string): void => output.progress.show(() => `Reading ${what}`);
+  const ports = new MemberPorts(target);
+  const status = await readStatus(target, ports, flags, deps);
+  for (const reason of status.unknown) gaps.add(reason);
+  step("objects");
+  const objects = await readObjects(target, gaps);
+  const events = await gaps.try(readEvents(target, objects));
+  step("logs");
+  const logs = await readLogs(target, objects, readDuration("--since", flags.since), gaps);
+  step("metrics");
+  const pages = await gaps.try(readPages(target, ports, gaps));
+  step("the doctor's checks");
+  const diagnosis = await gaps.try(describeDiagnosis(target, flags, deps));
+  const redactor = new Redactor();
+  const lines = (entry: string, some: readonly string[] | null): ReportFile[] =>
+    some === null ? [] : [[entry, `${some.join("\n")}\n`]];
+  const files: ReportFile[] = [
+    ...lines("status.txt", formatStatus(status, plain)),
+    ...lines("status.json", [formatJsonLine(status)]),
+    ...lines("doctor.txt", diagnosis),
+    ...lines("events.txt", events),
+    ...objects.map((object): ReportFile => {
+      const entry = `objects/${object.kind}/${object.metadata.name}.yaml`;
+      return [entry, dump(redactor.object(object), { skipInvalid: true, lineWidth: -1 })];
+    }),
+    ...logs,
+    ...(pages ?? []),
+  ];
+  return files.map(([entry, text]) => [entry, redactor.text(text)]);
+}
+
+/** Returns the size of the archive. It never replaces a file, and leaves none if it fails. */
+async function writeArchive(
+  file: string,
+  folder: string,
+  files: readonly ReportFile[],
+): Promise<number> {
+  const tar = pack();
+  for (const [entry, text] of files) tar.entry({ name: `${folder}/${entry}` }, text);
+  tar.finalize();
+  const bytes = await buffer(Readable.from(tar as AsyncIterable<Buffer>).pipe(createGzip()));
+  try {
+    await writeFile(file, bytes, { flag: "wx", mode: 0o600 });
+    return bytes.length;
+  } catch (error) {
+    if (errnoOf(error) === "EEXIST") {
+      throw new CommandError("conditionNotMet", `'${file}' exists: name another file with -o`);
+    }
+    await rm(file, { force: true }).catch(() => undefined);
+    throw FileError.from(error, "write", file);
+  }
+}

@@ -1,0 +1,141 @@
+/**
+ * `kubectl ensemble restore`: replaces all data of an ensemble with an archived moment. The
+ * `EnsembleRestore` is created without consent, so the archive is read first, and the user sees
+ * what would come back. If the command ends before the consent, it deletes the object.
+ */
+import { createInterface } from "node:readline";
+import { BACKUP, MOMENT_FIELDS, RESTORE } from "../../operator/index.ts";
+import type { KubeObject } from "../../operator/index.ts";
+import { wrongValue } from "../option-values.ts";
+import type { CommandDeps } from "../output/command-deps.ts";
+import { CommandError } from "../output/command-error.ts";
+import { Output } from "../output/output.ts";
+import {
+  PhaseWaiter,
+  buildManifest,
+  chooseStore,
+  describeMoment,
+  formatManifest,
+  requireOperator,
+} from "./backup-objects.ts";
+import type { BackupFlags, Outcome } from "./backup-objects.ts";
+import { attempt } from "./cluster-error.ts";
+import { escapeLine } from "../output/terminal-text.ts";
+import { findEnsemble, requireObject } from "./find-ensemble.ts";
+import type { Target } from "./find-ensemble.ts";
+
+export interface RestoreFlags extends BackupFlags {
+  readonly backup?: string;
+  readonly time?: string;
+  readonly zxid?: string;
+  readonly before?: string;
+  readonly archive?: string;
+  readonly identitySecret?: string;
+  readonly yes?: true;
+}
+
+export async function runRestore(
+  given: string | undefined,
+  flags: RestoreFlags,
+  deps: CommandDeps,
+): Promise<void> {
+  checkFlags(flags, deps);
+  const output = new Output(flags, deps);
+  const waiter = new PhaseWaiter(flags, deps, output);
+  const target = await findEnsemble(given, flags, deps.env);
+  requireObject(target);
+  const { cluster, ensemble } = target;
+  const moment = await chooseMoment(target, flags);
+  const naming = { name: flags.name, wallMs: deps.clock.wallMs() };
+  if (flags.dryRun === true) {
+    const ensembleUid = flags.yes === true ? ensemble.status?.ensembleUid : undefined;
+    const manifest = buildManifest(RESTORE, target, naming, { ...moment, ensembleUid });
+    return output.result(manifest, formatManifest);
+  }
+  const ensembleUid = requireRestorable(target);
+  await requireOperator(target, deps);
+  const object = await cluster.create(RESTORE, buildManifest(RESTORE, target, naming, moment));
+  const { name } = object.metadata;
+  const read = (): Promise<KubeObject> => cluster.get(RESTORE, name);
+  output.remark(`Created ${RESTORE.kind} ${name}`);
+  try {
+    const offer = requireSuccess(await waiter.until(read, "AwaitsConsent"));
+    output.remark(`The archive has ${describeMoment(offer)}.`);
+    output.remark(`This replaces ALL data of ${target.name}, and ends all sessions.`);
+    if (flags.yes !== true) await askForName(target, deps, waiter.stop);
+    if (waiter.stop.aborted) throw new CommandError("refused", "Stopped");
+    await cluster.set(RESTORE, object, "/spec/ensembleUid", ensembleUid);
+  } catch (error) {
+    if (!(error instanceof CommandError)) throw error;
+    const failure = await attempt(cluster.delete(RESTORE, object));
+    const rest = failure instanceof CommandError ? `Delete ${RESTORE.kind} ${name} yourself` : null;
+    throw new CommandError(error.code, `${error.message}\n${rest ?? "Nothing was changed"}`);
+  }
+  const outcome = await attempt(waiter.until(read, "Complete"));
+  if (outcome instanceof CommandError || outcome.phase === "Refused") {
+    const look = `kubectl get ensemblerestore/${name} -n ${cluster.namespace}`;
+    const message = `${escapeLine(outcome.message)}\nThe operator continues the restore: ${look}`;
+    throw new CommandError(outcome instanceof CommandError ? outcome.code : "refused", message);
+  }
+  const done = { ...requireSuccess(outcome), ensemble: target.name, formerArchive: ensembleUid };
+  output.result(done, (result) => [
+    `${result.ensemble} serves ${describeMoment(result)}. Its other members join now.`,
+    `The archive of the data before the restore is ${result.formerArchive}.`,
+  ]);
+}
+
+function checkFlags(flags: RestoreFlags, { stdin }: CommandDeps): void {
+  for (const field of ["time", "zxid", "before"] as const) {
+    const { pattern = "" } = MOMENT_FIELDS[field] ?? {};
+    const text = flags[field];
+    if (text === undefined || new RegExp(pattern, "u").test(text)) continue;
+    const expected =
+      field === "time" ? "a time such as 2026-12-18T14:00:00Z" : "a zxid such as 0x1200000034";
+    throw wrongValue(`--${field}`, text, expected);
+  }
+  if (flags.yes === true || flags.dryRun === true || stdin.isTTY === true) return;
+  const problem = "A restore replaces all data, and there is no terminal to ask at";
+  throw new CommandError("usage", `${problem}: add --yes`);
+}
+
+/** Returns the fields of the spec that say what to restore. */
+async function chooseMoment(target: Target, flags: RestoreFlags): Promise<object> {
+  const { backup, archive, time, zxid, before, identitySecret: identitySecretName } = flags;
+  if (backup !== undefined) {
+    await target.cluster.get(BACKUP, backup);
+    return { backup, identitySecretName };
+  }
+  const store = await chooseStore(target, flags.store);
+  return { store, archive, time, zxid, before, identitySecretName };
+}
+
+/** Returns the identity of the ensemble, if the operator would start the restore at once. */
+function requireRestorable({ name, ensemble: { spec, status } }: Target): string {
+  const field = (["paused", "hibernated"] as const).find((one) => spec[one]);
+  if (field !== undefined) {
+    const message = `${name} is ${field}: set spec.${field} to false first`;
+    throw new CommandError("conditionNotMet", message);
+  }
+  if (status?.ensembleUid !== undefined && status.phase !== "Importing") return status.ensembleUid;
+  const cure = "to begin with a backup, create it with spec.bootstrap.restore";
+  throw new CommandError("conditionNotMet", `${name} has no data of its own yet: ${cure}`);
+}
+
+function requireSuccess(outcome: Outcome): Outcome {
+  if (outcome.phase !== "Failed" && outcome.phase !== "Refused") return outcome;
+  throw new CommandError("refused", `The restore has failed: ${escapeLine(outcome.message)}`);
+}
+
+async function askForName(
+  { name }: Target,
+  { stdin, stderr }: CommandDeps,
+  signal: AbortSignal,
+): Promise<void> {
+  stderr.write("Type the name of the Ensemble to continue: ");
+  let answer = "";
+  for await (const line of createInterface({ input: stdin, terminal: false, signal })) {
+    answer = line.trim();
+    break;
+  }
+  if (answer !== name) throw new CommandError("refused", `Expected '${name}'`);
+}

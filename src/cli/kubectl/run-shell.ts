@@ -1,0 +1,37 @@
+/** `kubectl ensemble shell`: the shell on this machine, connected through forwarded ports. */
+import { formatServer } from "../../client/index.ts";
+import type { CommandDeps } from "../output/command-deps.ts";
+import { runShell } from "../shell/run-shell.ts";
+import type { ShellCall, ShellFlags } from "../shell/run-shell.ts";
+import { findEnsemble } from "./find-ensemble.ts";
+import type { ClusterFlags } from "./kubeconfig.ts";
+import { chooseOptions } from "./live-members.ts";
+import { listMemberPods } from "./member-pods.ts";
+import { MemberPorts, requireRunning } from "./reach-members.ts";
+
+export type RemoteShellFlags = Omit<ShellFlags, "server"> & ClusterFlags;
+
+export async function runRemoteShell(
+  name: string | undefined,
+  call: Omit<ShellCall, "flags"> & { readonly flags: RemoteShellFlags },
+  deps: CommandDeps,
+): Promise<void> {
+  const target = await findEnsemble(name, call.flags, deps.env);
+  const pods = await listMemberPods(target);
+  requireRunning(target, pods);
+  const { tls: tlsOptions } = await chooseOptions(target, call.flags, deps.env);
+  const members = await new MemberPorts(target).reach(pods);
+  const places = members.flatMap(({ name: pod, address }) =>
+    address === null ? [] : { pod, address: formatServer(address) },
+  );
+  const server = places.map(({ address }) => address).join(",");
+  try {
+    await runShell({ ...call, flags: { ...call.flags, server, tlsOptions } }, deps);
+  } catch (error) {
+    // The ports of loopback mean nothing to the user.
+    for (const { pod, address } of places) {
+      if (error instanceof Error) error.message = error.message.replaceAll(address, pod);
+    }
+    throw error;
+  }
+}

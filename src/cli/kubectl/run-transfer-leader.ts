@@ -1,0 +1,111 @@
+/**
+ * `kubectl ensemble transfer-leader`: asks the leader to hand over. It asks the members who leads,
+ * so it works without an operator.
+ */
+import {
+  MEMBER_PORTS,
+  SECRET,
+  adminSecretName,
+  operatorCredentials,
+  sendAdminRequest,
+} from "../../operator/index.ts";
+import { askAdmin } from "../members/ask-admin.ts";
+import { wrongValue } from "../option-values.ts";
+import type { CommandDeps } from "../output/command-deps.ts";
+import { CommandError } from "../output/command-error.ts";
+import { Output } from "../output/output.ts";
+import type { OutputFlags } from "../output/output.ts";
+import { formatDuration } from "../output/units.ts";
+import { escapeLine } from "../output/terminal-text.ts";
+import { findEnsemble } from "./find-ensemble.ts";
+import type { Target } from "./find-ensemble.ts";
+import type { ClusterFlags } from "./kubeconfig.ts";
+import { listMemberPods } from "./member-pods.ts";
+import type { MemberPod } from "./member-pods.ts";
+import { MemberPorts, requireRunning, secretEntry } from "./reach-members.ts";
+
+export interface TransferFlags extends ClusterFlags, OutputFlags {
+  readonly to?: string;
+}
+
+const ASK_MS_MAX = 5000;
+/** A leader gives up after 5 s. */
+const HAND_OVER_MS_MAX = 15_000;
+
+export async function runTransferLeader(
+  name: string | undefined,
+  flags: TransferFlags,
+  deps: CommandDeps,
+): Promise<void> {
+  const target = await findEnsemble(name, flags, deps.env);
+  const pods = await listMemberPods(target);
+  requireRunning(target, pods);
+  const wanted = pods.find((pod) => [pod.name, String(pod.id)].includes(flags.to ?? ""));
+  if (flags.to !== undefined && wanted === undefined) {
+    const names = pods.map((pod) => pod.name).join(", ");
+    throw wrongValue("--to", flags.to, `one of ${names}, or its server id`);
+  }
+  const ports = new MemberPorts(target);
+  const from = await findLeader(target, ports, pods);
+  const output = new Output(flags, deps);
+  if (wanted === from) {
+    const result = { previousLeader: from.name, leader: from.name, tookMs: 0 };
+    return output.result(result, ({ leader }) => [`${leader} leads already`]);
+  }
+  const port = await ports.open(from.name, MEMBER_PORTS.admin);
+  const { status, body } = await handOver(target, port, wanted?.id);
+  if (status !== 200) {
+    const to = wanted === undefined ? "" : ` to ${wanted.name}`;
+    const reason = escapeLine(String(body["error"]));
+    throw new CommandError("refused", `${from.name} did not hand over${to}: ${reason}`);
+  }
+  const id = Number(body["leader_id"]);
+  const leader = pods.find((pod) => pod.id === id)?.name ?? `server ${id}`;
+  output.result(
+    { previousLeader: from.name, leader, tookMs: Number(body["took_ms"]) },
+    (result) => [
+      `${result.leader} leads now, after a hand-over of ${formatDuration(result.tookMs)}`,
+    ],
+  );
+}
+
+async function findLeader(
+  { name }: Target,
+  ports: MemberPorts,
+  pods: readonly MemberPod[],
+): Promise<MemberPod> {
+  const running = pods.filter(({ isRunning }) => isRunning);
+  const states = await Promise.all(
+    (await ports.reach(running)).map(async ({ admin }) => {
+      const answer = admin && (await askAdmin(admin, "member_state", { timeoutMs: ASK_MS_MAX }));
+      return answer?.ok === true ? answer.value : {};
+    }),
+  );
+  const leader = running.find((_, index) => states[index]?.["role"] === "leader");
+  if (leader !== undefined) return leader;
+  const roles = running.map((pod, index) => {
+    const role = states[index]?.["role"];
+    return `${pod.name}: ${typeof role === "string" ? escapeLine(role) : "no answer"}`;
+  });
+  const message = `No pod of ${name} leads (${roles.join(", ")}). See 'kubectl ensemble status'`;
+  throw new CommandError("notServing", message);
+}
+
+/** Uses the operator's password only if the access list of the root node requires a login. */
+async function handOver({ cluster, ensemble }: Target, port: number, to: number | undefined) {
+  const query = to === undefined ? "" : `?target=${to}`;
+  const url = `127.0.0.1:${port}/commands/transfer_leadership${query}`;
+  const ask = (authorization: string) => {
+    const signal = AbortSignal.timeout(HAND_OVER_MS_MAX);
+    return sendAdminRequest({ method: "POST", url, headers: { authorization }, signal }).catch(
+      (cause: unknown) => {
+        const message = "The leader did not answer. 'kubectl ensemble status' shows who leads now";
+        throw new CommandError("notServing", message, { cause });
+      },
+    );
+  };
+  const answer = await ask("ip");
+  if (answer.status !== 401 && answer.status !== 403) return answer;
+  const secret = await cluster.get(SECRET, adminSecretName(ensemble));
+  return ask(`digest ${operatorCredentials(secretEntry(secret, "password"))}`);
+}

@@ -1,0 +1,13 @@
+/** Lets a command that waits or repeats end in an orderly way. */
+import { setMaxListeners } from "node:events";
+import type { CommandDeps } from "../output/command-deps.ts";
+
+/** Returns a signal that aborts when the user stops the command, or closes its output. */
+export function stopSignalOf({ onStopSignal, stdout }: CommandDeps): AbortSignal {
+  const stop = new AbortController();
+  // Each member may have a listener.
+  setMaxListeners(0, stop.signal);
+  onStopSignal(() => stop.abort());
+  stdout.on("error", () => stop.abort());
+  return stop.signal;
+}

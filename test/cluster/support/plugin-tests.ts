@@ -1,0 +1,228 @@
+/**
+ * Tests of `kubectl ensemble`, through the real kubectl. `backups.test.ts` runs them on its
+ * ensemble of three members, which has a store and a schedule.
+ */
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import path from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import type { LogRecord } from "../../../src/cli/kubectl/log-lines.ts";
+import type { EnsembleStatus } from "../../../src/cli/kubectl/read-status.ts";
+import { findSecrets } from "../../support/secrets/find-secrets.ts";
+import { OPERATOR_NAMESPACE } from "./ensemble-on-cluster.ts";
+import type { EnsembleOnCluster } from "./ensemble-on-cluster.ts";
+import { clusterEnv, get, kubectl, must, run } from "./kubectl.ts";
+import type { Ran } from "./kubectl.ts";
+
+const PATIENCE_MS = 120_000;
+const patiently = { timeout: PATIENCE_MS, interval: 200 };
+
+/** Runs a command of the plugin in the ensemble's namespace. */
+function plugin({ namespace }: EnsembleOnCluster, line: string): Promise<Ran> {
+  return run("kubectl", ["ensemble", "-n", namespace, ...line.split(" ")]);
+}
+
+/** Starts a program that runs until the test ends. */
+function start(program: string, ...args: string[]) {
+  const child = spawn(program, args, { env: clusterEnv() });
+  const exit = once(child, "close");
+  let output = "";
+  for (const stream of [child.stdout, child.stderr]) {
+    stream.on("data", (chunk: Buffer) => (output += chunk.toString()));
+  }
+  onTestFinished(async () => {
+    child.kill();
+    await exit;
+  });
+  return { child, exit, output: () => output };
+}
+
+async function makeFolder(): Promise<string> {
+  const folder = await mkdtemp(path.join(tmpdir(), "ensemble-plugin-"));
+  onTestFinished(() => rm(folder, { recursive: true }));
+  return folder;
+}
+
+/** Returns the names of a report's files, and all their text. */
+async function unpack(archive: string): Promise<{ names: string; text: string }> {
+  const [names, text] = await Promise.all([
+    must("tar", ["-tzf", archive]),
+    must("tar", ["-xzOf", archive]),
+  ]);
+  return { names, text };
+}
+
+/** The ensemble has the node `/app/config` with the data `precious`. */
+export function testHealthyEnsemble(ensemble: EnsembleOnCluster): void {
+  const { namespace } = ensemble;
+
+  test("status, doctor and top reach all members", async () => {
+    const [status, doctor, top] = await Promise.all([
+      plugin(ensemble, "status"),
+      plugin(ensemble, "doctor --only voters"),
+      plugin(ensemble, "top --once"),
+    ]);
+    expect(status).toMatchObject({ code: 0, stderr: "" });
+    expect(status.stdout).toMatch(/^WELL {2}backups\/three serves: 3 of 3 voters/u);
+    expect(status.stdout).toMatch(
+      new RegExp(`^${await ensemble.leader()} +\\d +leader +serves`, "mu"),
+    );
+    expect(status.stdout).toContain("schedule three: archives every change");
+    expect(doctor.stdout).toMatch(/The loss of node \S+ stops the service/u);
+    expect(top).toMatchObject({ code: 0, stdout: expect.stringContaining("3 of 3 serving") });
+  });
+
+  test("transfer-leader moves the leader, and logs shows it on all members in order", async () => {
+    const to = (await ensemble.leader()) === "three-0" ? "three-1" : "three-0";
+    const following = start("kubectl", "ensemble", "logs", "-n", namespace, "-f", "--json");
+    await expect.poll(following.output, patiently).toContain("Role changed");
+    const from = following.output().length;
+    expect((await plugin(ensemble, `transfer-leader --to ${to}`)).stdout).toContain(
+      `${to} leads now`,
+    );
+    await expect.poll(() => ensemble.leader(), patiently).toBe(to);
+    const isLeading = new RegExp(`"pod":"${to}".*"Role changed".*"lead`, "u");
+    await expect.poll(() => following.output().slice(from), patiently).toMatch(isLeading);
+    const { stdout } = await plugin(ensemble, "logs --since 1h --json");
+    const records = stdout
+      .trim()
+      .split("\n")
+      .map((line) => JSON.parse(line) as LogRecord);
+    expect(new Set(records.map(({ pod }) => pod)).size).toBe(3);
+    const times = records.map(({ time }) => time);
+    expect(times).toEqual(times.toSorted());
+  });
+
+  test("report has objects, logs and metrics, but neither data nor secrets", async () => {
+    const archive = path.join(await makeFolder(), "report.tar.gz");
+    expect(await plugin(ensemble, `report -o ${archive}`)).toMatchObject({ code: 0, stderr: "" });
+    const { names, text } = await unpack(archive);
+    const wanted = ["doctor.txt", "events.txt", "Ensemble/three.yaml", "Secret/three-admin.yaml"];
+    for (const name of [
+      ...wanted,
+      "logs/three-0.log",
+      "logs/ensemble-operator",
+      "three-2/metrics.txt",
+    ]) {
+      expect(names).toContain(name);
+    }
+    const { data } = await get<{ data: { password: string } }>(
+      `secret three-admin -n ${namespace}`,
+    );
+    expect(text).toContain("znode_count");
+    expect([data.password, "precious"].filter((secret) => text.includes(secret))).toEqual([]);
+    expect(findSecrets(text)).toEqual([]);
+  });
+
+  test("with the role 'view', status and report work and name the missing rights", async () => {
+    const folder = await makeFolder();
+    await kubectl(`create rolebinding viewer --clusterrole=view --user=viewer -n ${namespace}`);
+    const config = JSON.parse(await kubectl("config view --raw --flatten -o json")) as {
+      users: { user: object }[];
+    };
+    const users = config.users.map((entry) => ({
+      ...entry,
+      user: { ...entry.user, as: "viewer" },
+    }));
+    const kubeconfig = path.join(folder, "kubeconfig");
+    await writeFile(kubeconfig, JSON.stringify({ ...config, users }));
+    const asViewer = (line: string) => plugin(ensemble, `${line} --kubeconfig ${kubeconfig}`);
+    const archive = path.join(folder, "report.tar.gz");
+    const [report, backup] = await Promise.all([
+      asViewer(`report -o ${archive}`),
+      asViewer("backup"),
+    ]);
+    const lack = "You lack the right to";
+    expect(report).toMatchObject({
+      code: 0,
+      stdout: expect.stringContaining(`${lack} get pods/portforward`),
+    });
+    const { names, text } = await unpack(archive);
+    expect(names).toContain("logs/three-0.log");
+    expect(text).toContain("WELL  backups/three serves: 3 of 3 members are ready");
+    expect(backup).toMatchObject({
+      code: 6,
+      stderr: expect.stringContaining(`${lack} create ensemblebackups.ensemble.dev`),
+    });
+  });
+}
+
+/** The ensemble has the node `/app/config` with the data `precious`, and one store. */
+export function testRestore(ensemble: EnsembleOnCluster): void {
+  const { namespace } = ensemble;
+
+  test("backup and restore bring a node back, but only after the name is typed", async () => {
+    expect(await plugin(ensemble, "backup --name mine")).toMatchObject({ code: 0 });
+    const [dry, unasked] = await Promise.all([
+      plugin(ensemble, "restore --backup mine --dry-run"),
+      plugin(ensemble, "restore --backup mine"),
+      plugin(ensemble, "shell -- set /app/config spoilt"),
+    ]);
+    await kubectl("create --dry-run=server -f -", dry.stdout);
+    expect(unasked).toMatchObject({ code: 2, stderr: expect.stringContaining("--yes") });
+    const answer = async (name: string): Promise<string> => {
+      const line = `kubectl ensemble restore -n ${namespace} --backup mine --name typed-${name}`;
+      const terminal = start("script", "-qec", line, "/dev/null");
+      await expect.poll(terminal.output, patiently).toContain("Type the name");
+      terminal.child.stdin.write(`${name}\n`);
+      await terminal.exit;
+      return terminal.output();
+    };
+    expect(await answer("yes")).toContain("Nothing was changed");
+    expect(await kubectl(`get ensemblerestores -n ${namespace} -o name`)).not.toContain("typed");
+    expect((await plugin(ensemble, "shell -- get /app/config")).stdout).toContain("spoilt");
+    expect(await answer("three")).toMatch(/three serves \d+ nodes/u);
+    await ensemble.whenReady(PATIENCE_MS);
+    expect((await plugin(ensemble, "shell -- get /app/config")).stdout).toContain("precious");
+  });
+}
+
+/** Leaves the ensemble broken, and the operator stopped. */
+export function testBrokenEnsemble(ensemble: EnsembleOnCluster): void {
+  test("status tells the truth without a quorum and without an operator", async () => {
+    const operator = `deployment/ensemble-operator -n ${OPERATOR_NAMESPACE}`;
+    const node = (await kubectl("get nodes -o name")).trim();
+    onTestFinished(async () => {
+      await kubectl(`uncordon ${node}`);
+      await kubectl(`scale ${operator} --replicas=1`);
+    });
+    await kubectl(`scale ${operator} --replicas=0`);
+    await kubectl(`wait --for=delete pod --all -n ${OPERATOR_NAMESPACE} --timeout=60s`);
+    const watching = start(
+      "kubectl",
+      "ensemble",
+      "status",
+      "-n",
+      ensemble.namespace,
+      "-w",
+      "--json",
+    );
+    const last = (): Partial<EnsembleStatus> =>
+      JSON.parse(watching.output().split("\n").at(-2) ?? "{}") as object;
+    await expect
+      .poll(last, patiently)
+      .toMatchObject({ state: "well", operator: { isRunning: false } });
+    await kubectl(`cordon ${node}`);
+    await ensemble.deletePods(["three-0", "three-1"], PATIENCE_MS);
+    await expect.poll(last, patiently).toMatchObject({
+      state: "down",
+      members: [{ state: "Unschedulable" }, { state: "Unschedulable" }, { state: "has no leader" }],
+      next: expect.stringContaining("No node takes three-0"),
+    });
+    const [backup, logs] = await Promise.all([
+      plugin(ensemble, "backup"),
+      plugin(ensemble, "logs"),
+    ]);
+    expect(backup).toMatchObject({
+      code: 4,
+      stderr: expect.stringContaining("The operator does not run"),
+    });
+    expect(logs).toMatchObject({
+      code: 0,
+      stdout: expect.stringContaining("three-2"),
+      stderr: expect.stringContaining("three-0: Unschedulable"),
+    });
+  });
+}

@@ -1,0 +1,16 @@
+/** Runs `ensemble adopt` as a user does. */
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { text } from "node:stream/consumers";
+import { fileURLToPath } from "node:url";
+
+const PROGRAM = fileURLToPath(new URL("../../../bin/ensemble", import.meta.url));
+
+export async function runAdopt(...args: readonly string[]) {
+  const child = spawn(PROGRAM, ["adopt", ...args]);
+  const ended = once(child, "close");
+  const [stdout, stderr] = await Promise.all([text(child.stdout), text(child.stderr), ended]);
+  const [, blocking = ""] = /^This blocks the import:\n((?: .*\n)*)/mu.exec(stderr) ?? [];
+  const blockers = Array.from(blocking.matchAll(/^ {2}(\S+):/gmu), ([, about]) => about);
+  return { status: child.exitCode, stdout, stderr, blockers };
+}
