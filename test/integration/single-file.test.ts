@@ -20,7 +20,7 @@ async function startRefuser(): Promise<{ url: string; requests: string[] }> {
     response.writeHead(403).end();
   });
   await new Promise<void>((listening) => server.listen(0, "127.0.0.1", listening));
-  onTestFinished(() => void server.close().closeAllConnections());
+  onTestFinished(() => server.close().closeAllConnections());
   return { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, requests };
 }
 
