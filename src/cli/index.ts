@@ -9,6 +9,7 @@ export { addExamples } from "./examples.ts";
 export { layOutHelp } from "./help.ts";
 export { registerInspect } from "./inspect.ts";
 export { addKubectlCommands, registerKubectl } from "./kubectl.ts";
+export { describeProgram } from "./manual.ts";
 export { registerMember } from "./member.ts";
 export { registerMirror } from "./mirror.ts";
 export { registerOperator } from "./operator.ts";

@@ -7,6 +7,8 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describeBackupKinds, describeEnsembleApi } from "../operator/index.ts";
 import { describeConfigKeys } from "../config/index.ts";
+import { describeProgram } from "../cli/index.ts";
+import { createIdleProgram } from "./idle-program.ts";
 
 const folder = process.argv[2];
 if (folder === undefined) throw new Error("Expected the folder to write to as an argument");
@@ -149,5 +151,6 @@ again. An ensemble that finds its old volumes continues with those.
 `;
 
 writeFileSync(join(folder, "backup-resources.md"), `${backupsHeading}${describeBackupKinds()}`);
+writeFileSync(join(folder, "commands.md"), await describeProgram(createIdleProgram()));
 writeFileSync(join(folder, "configuration.md"), `${configurationHeading}${describeConfigKeys()}`);
 writeFileSync(join(folder, "ensemble.md"), `${ensembleHeading}${describeEnsembleApi()}`);
