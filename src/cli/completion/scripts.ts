@@ -27,9 +27,9 @@ complete -F _ensemble ensemble
 
 const zsh = String.raw`#compdef ensemble
 _ensemble() {
-  local -a lines described
+  local -a lines described given=("@{(@Q)words[2,CURRENT-1]}" "@{(Q)PREFIX}")
   local line
-  lines=("@{(@f)$(@{(Q)~words[1]} __complete -- "@{(@Q)words[2,CURRENT-1]}" "@{(Q)PREFIX}" 2> /dev/null)}")
+  lines=("@{(@f)$(@{(Q)~words[1]} __complete -- "@{given[@]}" 2> /dev/null)}")
   case $lines[-1] in
     :0) _files ;;
     :6) compadd -S '' -- "@{(@)lines[1,-2]}" ;;
