@@ -45,7 +45,7 @@ async function listCandidates(
     return argChoices?.map((choice) => [`${flag}=${choice}`]) ?? null;
   }
   if (part.startsWith("-")) {
-    return optionsOf(command).map(({ long, short, description }) => [long ?? short!, description]);
+    return optionsOf(command).map((each) => [each.long ?? `-${each.name()}`, each.description]);
   }
   if (command.commands.length > 0) {
     const commands = command.createHelp().visibleCommands(command);

@@ -3,7 +3,7 @@
  * its shell expand a candidate.
  */
 
-const bash = String.raw`# Completion of ensemble for bash.
+const BASH = String.raw`# Completion of ensemble for bash.
 _ensemble() {
   local line=@{COMP_LINE:0:COMP_POINT} words candidate
   # COMP_WORDS would split host:port into three words.
@@ -25,7 +25,7 @@ _ensemble() {
 complete -F _ensemble ensemble
 `;
 
-const zsh = String.raw`#compdef ensemble
+const ZSH = String.raw`#compdef ensemble
 _ensemble() {
   local -a lines described given=("@{(@Q)words[2,CURRENT-1]}" "@{(Q)PREFIX}")
   local line
@@ -42,7 +42,7 @@ _ensemble() {
 if [[ $funcstack[1] == _ensemble ]]; then _ensemble "$@"; else compdef _ensemble ensemble; fi
 `;
 
-const fish = String.raw`# Completion of ensemble for fish.
+const FISH = String.raw`# Completion of ensemble for fish.
 function __ensemble_complete
     set -l words (commandline -opc)
     set -l part (commandline -ct | string unescape)
@@ -63,7 +63,7 @@ complete -c ensemble -f -a '(__ensemble_complete)'
 
 /** The texts above have `@{` for the shells' `${`, which JavaScript would take for its own. */
 export const completionScripts = {
-  bash: bash.replaceAll("@{", "$${"),
-  zsh: zsh.replaceAll("@{", "$${"),
-  fish,
+  bash: BASH.replaceAll("@{", "$${"),
+  zsh: ZSH.replaceAll("@{", "$${"),
+  fish: FISH,
 };
