@@ -78,7 +78,7 @@ ssl.keyStore.password=p\\u00e4ssw\\u00f6rd
   await using other = await connect(`127.0.0.1:${port!}`);
   expect(await other.create("/through-a-worker")).toBe("/through-a-worker");
 
-  // The clients of S3 and of Kubernetes.
+  // The clients of S3 and of Kubernetes. The name of the file selects the plugin.
   const { url, requests } = await startRefuser();
   const keys = { AWS_ACCESS_KEY_ID: "a", AWS_SECRET_ACCESS_KEY: "b", AWS_REGION: "here" };
   const list = await run(["backup", "list", `s3://bucket/x?endpoint=${url}`], keys);
@@ -91,6 +91,11 @@ ssl.keyStore.password=p\\u00e4ssw\\u00f6rd
   };
   writeFileSync(join(folder, "kubeconfig"), JSON.stringify(kubeconfig));
   const env = { KUBECONFIG: join(folder, "kubeconfig") };
+  const plugin = join(folder, "kubectl-ensemble");
+  copyFileSync(entry, plugin);
+  expect((await run(["--help"], env, plugin)).stdout).toMatch(/^Usage: kubectl ensemble /u);
+  await run(["status", "three"], env, plugin);
+  expect(requests.splice(0).join()).toContain("/apis/ensemble.dev/");
   const ports = ["--health-port", "0", "--metrics-port", "0"];
   const words = [entry, "operator", "--image", "x", "--no-leader-elect", ...ports];
   const operator = spawn(process.execPath, words, { cwd: folder, env, stdio: "ignore" });
