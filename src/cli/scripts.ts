@@ -13,7 +13,7 @@ const EXIT_CODES = `
 Exit codes:
   the command's own, or 128 + the signal that ended it
   124  the time of --wait is over
-  125  the lock was lost, or no server serves
+  125  the lock was lost, no server serves, or the command line is wrong
   126  the command cannot be run
   127  the command was not found`;
 

@@ -57,7 +57,7 @@ describe("lock", () => {
       [125, expect.stringMatching(/^ensemble: Cannot create '\/zookeeper\/config\/x/u)],
       [126, "ensemble: Cannot run '/': it is not an executable file\n"],
       [127, "ensemble: Cannot run './missing': not found\n"],
-      [2, "ensemble: Expected '--' before the command 'grep'\n"],
+      [125, "ensemble: Expected '--' before the command 'grep'\n"],
     ]);
     await client.sync();
     const { children } = await client.getChildren("/taken");
