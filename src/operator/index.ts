@@ -40,7 +40,7 @@ export { MOMENT_FIELDS } from "./api/backup-schemas.ts";
 export type { Condition } from "./api/conditions.ts";
 export { findKeyProblems, isOperatorKey } from "./api/member-keys.ts";
 export { readStatus as readBackupStatus } from "./backup/backup-object.ts";
-export { BACKUP, JOB, RESTORE, SCHEDULE, STORE } from "./backup/resources.ts";
+export { BACKUP, RESTORE, SCHEDULE, STORE } from "./backup/resources.ts";
 export { ARCHIVES_LABEL, BACKUP_CONTAINER } from "./desired/backup-pods.ts";
 export { MEMBER_PORTS, OPERATOR_LABELS, memberLabels } from "./desired/child.ts";
 export { adminSecretName } from "./desired/identity.ts";

@@ -60,7 +60,7 @@ export async function chooseStore(target: Target, given: string | undefined): Pr
   throw new CommandError("usage", `${place} has several stores. ${cure}`);
 }
 
-export function specOf(object: KubeObject): Readonly<Record<string, unknown>> {
+function specOf(object: KubeObject): Readonly<Record<string, unknown>> {
   return (object["spec"] ?? {}) as Readonly<Record<string, unknown>>;
 }
 
