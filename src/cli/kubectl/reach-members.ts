@@ -105,6 +105,6 @@ export function secretEntry(secret: KubeObject, key: string): string {
   return Buffer.from(dataOf(secret)[key] ?? "", "base64").toString();
 }
 
-export function dataOf(object: KubeObject): Readonly<Record<string, string>> {
+function dataOf(object: KubeObject): Readonly<Record<string, string>> {
   return (object["data"] ?? {}) as Readonly<Record<string, string>>;
 }

@@ -29,7 +29,10 @@ export async function runBackup(
   const store = await chooseStore(target, flags.store);
   const naming = { name: flags.name, wallMs: deps.clock.wallMs() };
   const manifest = buildManifest(BACKUP, target, naming, { store });
-  if (flags.dryRun === true) return output.result(manifest, formatManifest);
+  if (flags.dryRun === true) {
+    output.result(manifest, formatManifest);
+    return;
+  }
   if (ensemble.spec.hibernated) {
     const message = `${target.name} is hibernated, so no member can send its data`;
     throw new CommandError("conditionNotMet", message);

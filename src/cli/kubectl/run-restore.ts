@@ -50,7 +50,8 @@ export async function runRestore(
   if (flags.dryRun === true) {
     const ensembleUid = flags.yes === true ? ensemble.status?.ensembleUid : undefined;
     const manifest = buildManifest(RESTORE, target, naming, { ...moment, ensembleUid });
-    return output.result(manifest, formatManifest);
+    output.result(manifest, formatManifest);
+    return;
   }
   const ensembleUid = requireRestorable(target);
   await requireOperator(target, deps);

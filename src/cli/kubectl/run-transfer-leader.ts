@@ -50,7 +50,8 @@ export async function runTransferLeader(
   const output = new Output(flags, deps);
   if (wanted === from) {
     const result = { previousLeader: from.name, leader: from.name, tookMs: 0 };
-    return output.result(result, ({ leader }) => [`${leader} leads already`]);
+    output.result(result, ({ leader }) => [`${leader} leads already`]);
+    return;
   }
   const port = await ports.open(from.name, MEMBER_PORTS.admin);
   const { status, body } = await handOver(target, port, wanted?.id);
