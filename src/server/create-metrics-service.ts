@@ -61,6 +61,7 @@ function readGauges(parts: ServerParts): ServerGauges {
     packetsSent: statistics.sent,
     connections: connections.size,
     outstandingRequests,
+    longRequests: statistics.longRequests,
     largeReplies: statistics.longReplies,
     largeRequestsRefused: limits.largeRefusedCount,
     requestsHeld: limits.heldCount,

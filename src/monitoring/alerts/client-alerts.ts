@@ -129,18 +129,20 @@ const requestsTooLarge: Alert = {
   severity: "warning",
   expression:
     "increase(ensemble_large_responses_total{$scope}[15m]) > 0 or " +
+    "increase(ensemble_large_requests_total{$scope}[15m]) > 0 or " +
     "increase(large_requests_rejected{$scope}[15m]) > 0",
   minutes: 0,
   condition: "a reply or a request was too large",
   summary: "A reply or a request at member $member of $ensemble was too large",
   meaning:
-    "A reply was longer than `jute.maxbuffer` (1 MB by default), most often a list of children. " +
-    "Or the member refused a large request, because others had used up `largeRequestMaxBytes`.",
+    "A reply or a request was longer than `jute.maxbuffer` (1 MB by default), most often a list " +
+    "of children. Or the member refused a large request, because others had used up " +
+    "`largeRequestMaxBytes`.",
   impact: "The client loses its connection. It usually reconnects and fails again, without end.",
   diagnosis: [
     {
       text: "Read which client and which path it was.",
-      ...searchLog("jute.maxbuffer|largeRequestMaxBytes"),
+      ...searchLog("jute.maxbuffer|accept frame|largeRequestMaxBytes"),
     },
     { text: "Find other nodes with many children.", ...largeParents },
   ],
@@ -150,6 +152,7 @@ const requestsTooLarge: Alert = {
         "A node has too many children: start the client with `-Djute.maxbuffer=8388608`, so that " +
         "it works again. Then delete old children, or spread them over several parents.",
     },
+    { text: "A request is too long: split it, or raise `jute.maxbuffer` on all servers." },
     { text: "Many large writes arrive at once: slow them down, or raise `largeRequestMaxBytes`." },
   ],
   pages: ["configuration.md", "shell.md"],

@@ -303,6 +303,11 @@ const ownRows: readonly MetricRow[] = [
     "Replies longer than jute.maxbuffer",
     (at) => at.gauges.largeReplies,
   ),
+  counter(
+    "ensemble_large_requests_total",
+    "Requests refused for their length, as above jute.maxbuffer",
+    (at) => at.gauges.longRequests,
+  ),
   counter("ensemble_watch_events_total", "Watch events sent", (at) => at.counters.watchEvents),
 ];
 

@@ -31,6 +31,8 @@ export interface ServerGauges {
   readonly outstandingRequests: number;
   /** Replies longer than `jute.maxbuffer`, which clients refuse by default. */
   readonly largeReplies: number;
+  /** Requests of sessions that were refused for a length. */
+  readonly longRequests: number;
   /** Requests refused for their size while too many large ones were under way. */
   readonly largeRequestsRefused: number;
   /** Requests held back because too many were under way. */

@@ -64,6 +64,8 @@ export class ConnectionStatistics {
   sent = 0;
   /** Replies above `jute.maxbuffer`. */
   longReplies = 0;
+  /** Requests of sessions that were refused for a length, as above `jute.maxbuffer`. */
+  longRequests = 0;
   /** Sessions that the connection throttle refused. */
   throttledConnections = 0;
   readonly latency = new LatencySummary();

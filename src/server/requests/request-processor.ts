@@ -244,6 +244,8 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
   }
 
   refused(connection: ClientConnection, error: WireError): void {
+    // Without a session, the bytes are more likely those of another protocol.
+    if (error.code === "bad-length" && connection.sessionId !== 0n) this.statistics.longRequests++;
     warnOfBadFrame(this.#options.complaints, connection, error);
   }
 

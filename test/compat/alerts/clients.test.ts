@@ -1,7 +1,7 @@
 /** Alerts about clients that reach a server's limits. */
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
-import { onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { RawClient } from "../../integration/support/raw-client.ts";
 import { describeWithSmallDisks } from "../../support/small-disk.ts";
 import { temporaryFolder } from "../../support/temporary-folder.ts";
@@ -78,6 +78,11 @@ describeWithPrometheus("Alerts of a server", () => {
     await Promise.all(names.map((name) => client.delete(name)));
     await recording.hold(16);
     recording.expectFiring();
+
+    await expect(shell("set", "/app", "x".repeat(5000))).rejects.toThrow();
+    await recording.hold(1);
+    recording.expectFiring(["EnsembleRequestsTooLarge", 1]);
+    await recording.hold(16);
 
     const port = ensemble.clientPort(1);
     await servers.until(1, "num_alive_connections", (count) => count === 1);

@@ -20,6 +20,7 @@ function reading(gauges: Partial<Reading["gauges"]> = {}): Reading {
       connections: 0,
       outstandingRequests: 0,
       largeReplies: 0,
+      longRequests: 0,
       largeRequestsRefused: 0,
       requestsHeld: 0,
       connectionsThrottled: 0,
