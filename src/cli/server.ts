@@ -7,6 +7,7 @@ import type { Command } from "commander";
 import { readJvmFlags } from "../config/index.ts";
 import type { JvmFlags, ServerConfig } from "../config/index.ts";
 import { loadMeantConfig } from "./did-you-mean.ts";
+import { addExamples } from "./examples.ts";
 import { addServeOptions, serve, whenStopWanted } from "./serve.ts";
 import type { ServeDeps, ServeFlags } from "./serve.ts";
 
@@ -34,6 +35,7 @@ interface ServerFlags extends ServeFlags {
 export function registerServer(program: Command, deps: ServerDeps): void {
   const command = program
     .command("server")
+    .helpGroup("Run:")
     .description("run one server from a ZooKeeper configuration file")
     .argument("<file>", "configuration, such as zoo.cfg")
     .option("--check", "validate the configuration, report what is open, and exit")
@@ -42,6 +44,11 @@ export function registerServer(program: Command, deps: ServerDeps): void {
       "set a Java system property of ZooKeeper, like SERVER_JVMFLAGS and JVMFLAGS",
       (text: string, before?: readonly string[]) => [...(before ?? []), text],
     );
+  addExamples(
+    command,
+    ["server zoo.cfg", "Run a server, in place of zkServer.sh start-foreground"],
+    ["server zoo.cfg --check", "Check the configuration, and start nothing"],
+  );
   addServeOptions(command).action(async (file: string, flags: ServerFlags) =>
     runServer(file, flags, deps),
   );

@@ -100,11 +100,6 @@ function registerServingCommands(program: Command, deps: ProgramDeps): void {
     },
     jvmFlags: { server: env["SERVER_JVMFLAGS"], common: env["JVMFLAGS"] },
   });
-  addExamples(
-    program.commands[program.commands.length - 1]!.helpGroup("Run:"),
-    ["server zoo.cfg", "Run a server, in place of zkServer.sh start-foreground"],
-    ["server zoo.cfg --check", "Check the configuration, and start nothing"],
-  );
   registerMember(program, { ...deps, loadServerConfig, podName });
   registerOperator(program, {
     ...deps,
