@@ -780,7 +780,6 @@ spec:
                           additionalProperties:
                             type: string
                             maxLength: 4096
-                      default: {}
                   default: {}
                 networkPolicy:
                   type: object

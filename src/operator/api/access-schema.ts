@@ -94,7 +94,8 @@ export const METRICS_SCHEMA: JsonSchema = group("Objects for Prometheus and Graf
       "x-expected": "an address that begins with http:// or https://",
     },
   }),
-  dashboard: group("A ConfigMap with a dashboard, for Grafana's sidecar.", {
+  // A default would reach every object, and an older operator refuses unknown fields.
+  dashboard: choice("A ConfigMap with a dashboard, for Grafana's sidecar.", {
     enabled: flag("Whether to create it.", false),
     labels: textMap("Labels besides grafana_dashboard, which is 1 unless set.", LABEL_LENGTH_MAX),
     annotations: textMap("Annotations, such as the one for a folder.", ANNOTATION_LENGTH_MAX),

@@ -132,7 +132,7 @@ export interface ClientTlsRules {
 export interface MetricsSpec {
   readonly serviceMonitor: ServiceMonitorSpec;
   readonly rules: RulesSpec;
-  readonly dashboard: DashboardSpec;
+  readonly dashboard?: DashboardSpec;
 }
 
 export interface MonitoringObjectSpec {

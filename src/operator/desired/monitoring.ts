@@ -56,8 +56,9 @@ export function dashboardName({ metadata }: Ensemble): string {
 /** Returns the ConfigMap that Grafana's sidecar loads; null if the spec does not ask for it. */
 export function buildDashboardMap(owner: Owner): KubeObject | null {
   const { ensemble, uid } = owner;
-  const { enabled, labels, annotations } = ensemble.spec.metrics.dashboard;
-  if (!enabled) return null;
+  const { dashboard } = ensemble.spec.metrics;
+  if (dashboard?.enabled !== true) return null;
+  const { labels, annotations } = dashboard;
   const { name, namespace } = ensemble.metadata;
   // The sidecar writes the entries of all ConfigMaps into one folder, so the name must be unique.
   const file = `ensemble_${namespace}_${name}.json`;

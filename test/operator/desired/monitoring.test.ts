@@ -74,6 +74,10 @@ describe("buildDashboardMap()", () => {
     expect(buildDashboardMap(ownerWith())).toBeNull();
   });
 
+  test("has no defaults in an object that an older operator may read", () => {
+    expect(ownerWith().ensemble.spec.metrics).not.toHaveProperty("dashboard");
+  });
+
   test("has the sidecar's label, and a dashboard of this ensemble alone", () => {
     const dashboard = { enabled: true, annotations: { grafana_folder: "Storage" } };
     const map = buildDashboardMap(ownerWith({ metrics: { dashboard } }))!;
