@@ -142,7 +142,7 @@ const requestsTooLarge: Alert = {
   diagnosis: [
     {
       text: "Read which client and which path it was.",
-      ...searchLog("jute.maxbuffer|accept frame|largeRequestMaxBytes"),
+      ...searchLog("jute.maxbuffer|sent what cannot be read|largeRequestMaxBytes"),
     },
     { text: "Find other nodes with many children.", ...largeParents },
   ],
