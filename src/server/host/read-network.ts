@@ -4,7 +4,7 @@
  * a connection between servers.
  */
 import { lookup } from "node:dns/promises";
-import { connect } from "node:net";
+import { createConnection } from "node:net";
 import { setTimeout as delay } from "node:timers/promises";
 import { errnoOf } from "../../base/index.ts";
 import { WILDCARD_HOSTS } from "../../config/index.ts";
@@ -80,7 +80,7 @@ export function resolveHost(host: string): Promise<string[]> {
 
 export function probePort(host: string, port: number): Promise<PortState> {
   const { promise, resolve } = Promise.withResolvers<PortState>();
-  const socket = connect({ host, port, timeout: CONNECT_MS_MAX });
+  const socket = createConnection({ host, port, timeout: CONNECT_MS_MAX });
   socket.once("connect", () => resolve("open"));
   // After a pause of this process, timers run before the news of a connection.
   socket.once("timeout", () => setImmediate(resolve, "unreachable"));

@@ -144,3 +144,14 @@ export function stat(path: string): Promise<{ size: number; mode: number }> {
   const all = operations();
   return all.promise("read", () => ({ size: all.disk.file(path, "stat").size, mode: 0o644 }));
 }
+
+/** The simulated disk has no links. */
+export async function realpath(path: string): Promise<string> {
+  await access(path);
+  return path;
+}
+
+/** Fails, as on a file system that does not tell its size. */
+export function statfs(path: string): Promise<never> {
+  return Promise.reject(systemError("ENOSYS", "statfs", path));
+}
