@@ -756,7 +756,7 @@ spec:
                           default: false
                         labels:
                           type: object
-                          description: Labels besides grafana_dashboard, which is 1 unless set.
+                          description: More labels; grafana_dashboard is 1 unless set.
                           default: {}
                           maxProperties: 64
                           additionalProperties:

@@ -97,7 +97,7 @@ export const METRICS_SCHEMA: JsonSchema = group("Objects for Prometheus and Graf
   // A default would reach every object, and an older operator refuses unknown fields.
   dashboard: choice("A ConfigMap with a dashboard, for Grafana's sidecar.", {
     enabled: flag("Whether to create it.", false),
-    labels: textMap("Labels besides grafana_dashboard, which is 1 unless set.", LABEL_LENGTH_MAX),
+    labels: textMap("More labels; grafana_dashboard is 1 unless set.", LABEL_LENGTH_MAX),
     annotations: textMap("Annotations, such as the one for a folder.", ANNOTATION_LENGTH_MAX),
   }),
 });
