@@ -21,7 +21,8 @@ const LAYERS = {
   recipes: ["base", "observe", "wire", "client"],
   mirror: ["base", "client", "recipes", "backup"],
   watchdog: ["base"],
-  console: ["base", "observe", "client"],
+  survey: ["base", "wire", "client"],
+  console: ["base", "observe", "wire", "config", "client", "recipes", "backup", "survey"],
   // The command line and the composition roots put everything together; nothing imports main.
   cli: "all but main",
   main: "all",
@@ -33,7 +34,7 @@ const PURE =
 
 /** Files that may touch sockets, files and processes. */
 const SHELL =
-  "^src/(config|files|storage|server|backup|watchdog|console|cli|main)/|^src/client/transport|^src/kerberos/(file-reader|kdc-network|krb5-conf)|^src/operator/(kube|local|members|certificates)/";
+  "^src/(config|files|storage|server|backup|watchdog|survey|console|cli|main)/|^src/client/transport|^src/kerberos/(file-reader|kdc-network|krb5-conf)|^src/operator/(kube|local|members|certificates)/";
 
 /** Node's modules that reach outside the process. */
 const IO =

@@ -9,3 +9,4 @@ export { randomInt, seededRandom } from "./random.ts";
 export type { Random } from "./random.ts";
 export { Fifo } from "./fifo.ts";
 export { encodeDer, formatDerTime } from "./der.ts";
+export { formatBytes, formatCount, formatDuration, orDash } from "./units.ts";

@@ -2,7 +2,7 @@
 import type { Command } from "commander";
 import { addServerOptions } from "./access/server-options.ts";
 import { addExamples } from "./examples.ts";
-import type { MemberFlags } from "./members/member-flags.ts";
+import type { MemberFlags } from "./access/member-flags.ts";
 import type { CommandDeps } from "./output/command-deps.ts";
 import { addOutputOptions } from "./output/output.ts";
 import type { StatusFlags } from "./status/run-status.ts";
@@ -44,7 +44,7 @@ export function registerStatus(program: Command, deps: CommandDeps): void {
   );
 
   async function targetOf(flags: MemberFlags) {
-    const { targetByFlags } = await import("./members/member-flags.ts");
+    const { targetByFlags } = await import("./access/member-flags.ts");
     return targetByFlags(flags, deps);
   }
 }

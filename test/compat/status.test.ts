@@ -4,11 +4,11 @@
  */
 import { appendFile } from "node:fs/promises";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
-import { findMembers } from "../../src/cli/members/find-members.ts";
-import { gatherStatus } from "../../src/cli/status/gather-status.ts";
-import { judgeStatus } from "../../src/cli/status/judge-status.ts";
-import { sampleLoad } from "../../src/cli/top/sample-load.ts";
-import { sumLoad } from "../../src/cli/top/sum-load.ts";
+import { findMembers } from "../../src/survey/members/find-members.ts";
+import { gatherStatus } from "../../src/survey/status/gather-status.ts";
+import { judgeStatus } from "../../src/survey/status/judge-status.ts";
+import { sampleLoad } from "../../src/survey/load/sample-load.ts";
+import { sumLoad } from "../../src/survey/load/sum-load.ts";
 import { systemClock } from "../../src/main/system-clock.ts";
 import { formatHex } from "../../src/wire/index.ts";
 import { connect } from "../support/strict-client.ts";

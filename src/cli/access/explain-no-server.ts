@@ -4,7 +4,7 @@
  */
 import { ZkError, formatServer, parseConnectString } from "../../client/index.ts";
 import type { ClientOptions, ServerAddress, TlsOptions } from "../../client/index.ts";
-import { askServer } from "../members/ask-word.ts";
+import { askServer } from "../../survey/index.ts";
 import { escapeLine } from "../output/terminal-text.ts";
 
 /**

@@ -3,7 +3,7 @@ import { formatServer } from "../../client/index.ts";
 import { firstFreeSid, memberHost, readEnsemble } from "../../operator/index.ts";
 import type { Manifest } from "../../operator/index.ts";
 import type { QuorumConfig } from "../../wire/index.ts";
-import type { Member, Members } from "../members/member.ts";
+import type { Member, Members } from "../../survey/index.ts";
 import { carrySettings, findDisagreements } from "./carry-settings.ts";
 import { findObstacles, isLoopback } from "./find-blockers.ts";
 import { finding } from "./finding.ts";

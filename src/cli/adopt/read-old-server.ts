@@ -3,12 +3,16 @@ import { randomUUID } from "node:crypto";
 import { ZkError, connect, fixedSession, formatServer } from "../../client/index.ts";
 import type { ServerAddress } from "../../client/index.ts";
 import { findConfigKey, parseProperties } from "../../config/index.ts";
-import { adminOf, askAdmin } from "../members/ask-admin.ts";
-import { askMonitor } from "../members/ask-monitor.ts";
-import { askServer, askWord } from "../members/ask-word.ts";
-import type { AdminAddress, Member } from "../members/member.ts";
-import { numberOf, parseConf } from "../members/parse-words.ts";
-import type { ServerReport } from "../members/parse-words.ts";
+import {
+  adminOf,
+  askAdmin,
+  askMonitor,
+  askServer,
+  askWord,
+  numberOf,
+  parseConf,
+} from "../../survey/index.ts";
+import type { AdminAddress, Member, ServerReport } from "../../survey/index.ts";
 import { CommandError } from "../output/command-error.ts";
 import { escapeLine } from "../output/terminal-text.ts";
 

@@ -4,19 +4,18 @@
  */
 import { readFileSync } from "node:fs";
 import { dump } from "js-yaml";
+import { formatBytes, formatCount } from "../../base/index.ts";
 import { formatServer } from "../../client/index.ts";
 import { FileError } from "../../files/index.ts";
 import { readAccess } from "../access/read-access.ts";
 import { escapeLine } from "../output/terminal-text.ts";
-import { askServer } from "../members/ask-word.ts";
-import { findMembers } from "../members/find-members.ts";
-import type { Member } from "../members/member.ts";
+import { askServer, findMembers } from "../../survey/index.ts";
+import type { Member } from "../../survey/index.ts";
 import { wrongValue } from "../option-values.ts";
 import type { CommandDeps } from "../output/command-deps.ts";
 import { CommandError, ExitCode } from "../output/command-error.ts";
 import { Output } from "../output/output.ts";
 import type { OutputFlags } from "../output/output.ts";
-import { formatBytes, formatCount } from "../output/units.ts";
 import { findRefusals } from "./find-blockers.ts";
 import type { Finding } from "./finding.ts";
 import { planAdoption } from "./plan-adoption.ts";

@@ -1,11 +1,11 @@
 /** The result of `ensemble blame`, and its text for people. */
+import { formatCount, formatDuration } from "../../base/index.ts";
 import { formatHex } from "../../wire/index.ts";
 import { describeMoment } from "../backup/moment-text.ts";
 import type { ShownMoment } from "../backup/moment-text.ts";
 import { formatFields } from "../history/format-txn.ts";
 import type { Paint } from "../output/output.ts";
 import { escapeForTerminal } from "../output/terminal-text.ts";
-import { formatCount, formatDuration } from "../output/units.ts";
 import type { Cause } from "./deletion.ts";
 
 export interface BlameReport {

@@ -5,7 +5,7 @@
  */
 import type { HostReport } from "../../server/index.ts";
 import type { QuorumConfig } from "../../wire/index.ts";
-import type { Cause, Mode } from "../members/parse-words.ts";
+import type { Cause, Mode } from "../../survey/index.ts";
 
 export class Missing {
   /** A clause in lower case, such as "'cons' is not allowed". */

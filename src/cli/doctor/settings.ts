@@ -1,7 +1,7 @@
 /** Interprets the settings and the list of members, for the checks. */
 import { WILDCARD_HOSTS, findConfigKey } from "../../config/index.ts";
 import type { QuorumConfig, ServerSpec } from "../../wire/index.ts";
-import { failuresToStop } from "../status/quorum-margin.ts";
+import { failuresToStop } from "../../survey/index.ts";
 import { isLoopback } from "./addresses.ts";
 import { optional } from "./check.ts";
 import type { Known, Settings, Subject } from "./facts.ts";

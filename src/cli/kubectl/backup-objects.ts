@@ -1,13 +1,13 @@
 /** What `backup` and `restore` share: the store, the new object, and the wait for its phases. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { dump } from "js-yaml";
+import { formatCount, formatDuration } from "../../base/index.ts";
 import { SCHEDULE, STORE, readBackupStatus } from "../../operator/index.ts";
 import type { KubeObject, Manifest, ResourceType } from "../../operator/index.ts";
 import { readDuration } from "../option-values.ts";
 import type { CommandDeps } from "../output/command-deps.ts";
 import { CommandError } from "../output/command-error.ts";
 import type { Output, OutputFlags } from "../output/output.ts";
-import { formatCount, formatDuration } from "../output/units.ts";
 import { attempt } from "./cluster-error.ts";
 import { escapeLine } from "../output/terminal-text.ts";
 import type { Target } from "./find-ensemble.ts";

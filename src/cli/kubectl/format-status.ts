@@ -1,9 +1,9 @@
 /** Prints the result of `kubectl ensemble status` for people. */
+import { formatCount, formatDuration, orDash } from "../../base/index.ts";
 import type { Condition } from "../../operator/index.ts";
 import type { Paint } from "../output/output.ts";
 import { formatTable } from "../output/table.ts";
 import { escapeLine } from "../output/terminal-text.ts";
-import { formatCount, formatDuration, orDash } from "../output/units.ts";
 import type { MemberRow } from "./member-rows.ts";
 import type { EnsembleStatus } from "./read-status.ts";
 

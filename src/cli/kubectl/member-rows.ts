@@ -4,9 +4,8 @@
  */
 import { podName } from "../../operator/index.ts";
 import type { Ensemble } from "../../operator/index.ts";
-import { describeProblem } from "../status/problems.ts";
-import type { Problem } from "../status/problems.ts";
-import type { Status } from "../status/status-result.ts";
+import { describeProblem } from "../../survey/index.ts";
+import type { Problem, Status } from "../../survey/index.ts";
 import type { PlacedPod } from "./cluster-state.ts";
 
 /** Null stands for unknown. */

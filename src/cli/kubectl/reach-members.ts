@@ -14,7 +14,7 @@ import {
   tlsEntries,
 } from "../../operator/index.ts";
 import type { KubeObject } from "../../operator/index.ts";
-import type { Member } from "../members/member.ts";
+import type { Member } from "../../survey/index.ts";
 import { CommandError } from "../output/command-error.ts";
 import { attempt } from "./cluster-error.ts";
 import type { Target } from "./find-ensemble.ts";

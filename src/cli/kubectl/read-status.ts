@@ -1,8 +1,7 @@
 /** Makes the result of `kubectl ensemble status`, from Kubernetes and from the members' answers. */
 import type { CommandDeps } from "../output/command-deps.ts";
-import { gatherStatus } from "../status/gather-status.ts";
-import { judgeStatus } from "../status/judge-status.ts";
-import type { Status } from "../status/status-result.ts";
+import { gatherStatus, judgeStatus } from "../../survey/index.ts";
+import type { Status } from "../../survey/index.ts";
 import { Gaps } from "./cluster-error.ts";
 import { readClusterState } from "./cluster-state.ts";
 import type { ClusterState } from "./cluster-state.ts";

@@ -1,5 +1,5 @@
 /** `kubectl ensemble top`: the load of all members, through forwarded ports. */
-import type { Members } from "../members/member.ts";
+import type { Members } from "../../survey/index.ts";
 import type { CommandDeps } from "../output/command-deps.ts";
 import { CommandError } from "../output/command-error.ts";
 import { showTop } from "../top/run-top.ts";

@@ -2,6 +2,7 @@
  * `kubectl ensemble transfer-leader`: asks the leader to hand over. It asks the members who leads,
  * so it works without an operator.
  */
+import { formatDuration } from "../../base/index.ts";
 import {
   MEMBER_PORTS,
   SECRET,
@@ -9,13 +10,12 @@ import {
   operatorCredentials,
   sendAdminRequest,
 } from "../../operator/index.ts";
-import { askAdmin } from "../members/ask-admin.ts";
+import { askAdmin } from "../../survey/index.ts";
 import { wrongValue } from "../option-values.ts";
 import type { CommandDeps } from "../output/command-deps.ts";
 import { CommandError } from "../output/command-error.ts";
 import { Output } from "../output/output.ts";
 import type { OutputFlags } from "../output/output.ts";
-import { formatDuration } from "../output/units.ts";
 import { escapeLine } from "../output/terminal-text.ts";
 import { findEnsemble } from "./find-ensemble.ts";
 import type { Target } from "./find-ensemble.ts";

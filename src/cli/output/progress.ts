@@ -2,9 +2,9 @@
  * Shows how far long work is, in one line that updates itself. It appears after a second, and only
  * on a terminal. A program can get it as JSON lines.
  */
+import { formatCount, formatDuration } from "../../base/index.ts";
 import type { Screen } from "./command-deps.ts";
 import { formatJsonLine } from "./json-line.ts";
-import { formatCount, formatDuration } from "./units.ts";
 
 const QUIET_MS = 1000;
 const PAUSE_MS = 100;

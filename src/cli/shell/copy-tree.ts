@@ -1,9 +1,9 @@
 /** Copies a node or a subtree with its data, ACLs and counters. It never overwrites a node. */
+import { formatCount } from "../../base/index.ts";
 import { SubtreeError, importSubtree, isHidden } from "../../backup/index.ts";
 import type { Subtree, SubtreeNode } from "../../backup/index.ts";
 import { ZkError } from "../../client/index.ts";
 import type { EnsembleClient } from "../../client/index.ts";
-import { formatCount } from "../output/units.ts";
 import type { ShellContext } from "./shell-context.ts";
 import { RAISE_MAX, cannotRead, planTarget, readSource } from "./subtree-transfer.ts";
 import type { Transfer } from "./subtree-transfer.ts";

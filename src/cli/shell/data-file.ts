@@ -1,11 +1,11 @@
 /** The flag `--file`: a node's data comes from a file or goes into one, byte for byte. */
 import { readFile, writeFile } from "node:fs/promises";
 import { buffer } from "node:stream/consumers";
+import { formatCount } from "../../base/index.ts";
 import { ZkError } from "../../client/index.ts";
 import { FileError } from "../../files/index.ts";
 import { DEFAULT_JUTE_MAX_BYTES } from "../../wire/index.ts";
 import { CommandError } from "../output/command-error.ts";
-import { formatCount } from "../output/units.ts";
 import type { ShellFlag } from "./shell-command.ts";
 import type { ShellContext } from "./shell-context.ts";
 

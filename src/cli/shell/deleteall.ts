@@ -4,10 +4,10 @@
  * nodes, and asks. Only such a user can delete the root of the whole ensemble. Nobody can delete
  * the servers' own nodes.
  */
+import { formatCount } from "../../base/index.ts";
 import { ZkError } from "../../client/index.ts";
 import type { EnsembleClient } from "../../client/index.ts";
 import { CommandError } from "../output/command-error.ts";
-import { formatCount } from "../output/units.ts";
 import { formatNodeCount } from "./format-node-count.ts";
 import { scanTree } from "./scan-tree.ts";
 import { dryRunFlag, parseWholeNumber, wordAt } from "./shell-command.ts";

@@ -4,9 +4,9 @@
  */
 import { isUtf8 } from "node:buffer";
 import { isDeepStrictEqual } from "node:util";
+import { formatBytes } from "../../base/index.ts";
 import type { EnsembleClient } from "../../client/index.ts";
 import { ExitCode } from "../output/command-error.ts";
-import { formatBytes } from "../output/units.ts";
 import { describeAcl } from "./acl-text.ts";
 import type { AclEntry } from "./acl-text.ts";
 import { toFlag, withTarget } from "./other-servers.ts";

@@ -1,9 +1,9 @@
 /** `find`: lists the nodes of a subtree that meet conditions. It reads no data, only stats. */
+import { formatBytes, formatCount, formatDuration } from "../../base/index.ts";
 import type { Stat } from "../../client/index.ts";
 import { readCount, wrongValue } from "../option-values.ts";
 import { formatId } from "../output/json-line.ts";
 import { formatTable } from "../output/table.ts";
-import { formatBytes, formatCount, formatDuration } from "../output/units.ts";
 import { readFilter } from "./find-filter.ts";
 import { comparePaths, scanTree } from "./scan-tree.ts";
 import type { ScannedNode } from "./scan-tree.ts";

@@ -1,9 +1,9 @@
 /** `tree`: draws a subtree, with the size of each node's data. */
+import { formatBytes, formatCount } from "../../base/index.ts";
 import { parentPath } from "../../client/index.ts";
 import type { Stat } from "../../client/index.ts";
 import { baseName } from "../../wire/index.ts";
 import { readCount } from "../option-values.ts";
-import { formatBytes, formatCount } from "../output/units.ts";
 import { formatNodeCount } from "./format-node-count.ts";
 import { comparePaths, scanTree } from "./scan-tree.ts";
 import type { ScannedNode } from "./scan-tree.ts";

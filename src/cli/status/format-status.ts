@@ -1,11 +1,11 @@
 /** Prints the result of `status` for people. */
+import { formatCount, formatDuration, orDash } from "../../base/index.ts";
 import { formatId } from "../output/json-line.ts";
 import type { Paint } from "../output/output.ts";
 import { formatTable } from "../output/table.ts";
 import { escapeLine } from "../output/terminal-text.ts";
-import { formatCount, formatDuration, orDash } from "../output/units.ts";
-import { describeProblem } from "./problems.ts";
-import type { MemberStatus, Status } from "./status-result.ts";
+import { describeProblem } from "../../survey/index.ts";
+import type { MemberStatus, Status } from "../../survey/index.ts";
 
 const tones = { well: "good", degraded: "warning", down: "bad" } as const;
 const heading = ["ID", "ROLE", "SERVER", "STATE", "ZXID", "LAG", "WRITE P99", "SYNC", "CLIENTS"];

@@ -1,15 +1,13 @@
 /** Runs `status`: once, or until it is stopped. */
 import { setTimeout as delay } from "node:timers/promises";
-import type { Target } from "../members/member.ts";
+import { gatherStatus, judgeStatus } from "../../survey/index.ts";
+import type { Status, Target } from "../../survey/index.ts";
 import type { CommandDeps } from "../output/command-deps.ts";
 import { ExitCode } from "../output/command-error.ts";
 import { Output } from "../output/output.ts";
 import type { OutputFlags, Paint } from "../output/output.ts";
 import { untilStopped } from "../output/until-stopped.ts";
 import { formatStatus } from "./format-status.ts";
-import { gatherStatus } from "./gather-status.ts";
-import { judgeStatus } from "./judge-status.ts";
-import type { Status } from "./status-result.ts";
 
 export interface StatusFlags extends OutputFlags {
   readonly watch?: boolean;

@@ -1,9 +1,9 @@
 /** Prints the result of `top` for people. */
+import { formatBytes, formatCount, formatDuration, orDash } from "../../base/index.ts";
 import type { Paint } from "../output/output.ts";
 import { formatTable } from "../output/table.ts";
 import { escapeLine } from "../output/terminal-text.ts";
-import { formatBytes, formatCount, formatDuration, orDash } from "../output/units.ts";
-import type { Load, Rates } from "./load-result.ts";
+import type { Load, Rates } from "../../survey/index.ts";
 
 export type View = "both" | "paths" | "clients";
 

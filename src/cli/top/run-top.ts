@@ -1,6 +1,7 @@
 /** Runs `top`: on a full screen, or as one result after the other in a pipe. */
 import { setTimeout as delay } from "node:timers/promises";
-import type { Target } from "../members/member.ts";
+import { sampleLoad, sumLoad } from "../../survey/index.ts";
+import type { Load, Target } from "../../survey/index.ts";
 import type { CommandDeps } from "../output/command-deps.ts";
 import { CommandError } from "../output/command-error.ts";
 import { Output } from "../output/output.ts";
@@ -10,9 +11,6 @@ import { untilStopped } from "../output/until-stopped.ts";
 import { formatLoad } from "./format-load.ts";
 import type { View } from "./format-load.ts";
 import { FullScreen } from "./full-screen.ts";
-import type { Load } from "./load-result.ts";
-import { sampleLoad } from "./sample-load.ts";
-import { sumLoad } from "./sum-load.ts";
 
 export interface TopFlags extends OutputFlags {
   readonly once?: boolean;

@@ -5,7 +5,7 @@ import { carrySettings } from "../../../src/cli/adopt/carry-settings.ts";
 import { planAdoption } from "../../../src/cli/adopt/plan-adoption.ts";
 import type { Survey } from "../../../src/cli/adopt/plan-adoption.ts";
 import type { OldServer } from "../../../src/cli/adopt/read-old-server.ts";
-import { parseMembership, parseSrvr } from "../../../src/cli/members/parse-words.ts";
+import { parseMembership, parseSrvr } from "../../../src/survey/members/parse-words.ts";
 
 function server(name: string, settings = {}, { version = "3.9.5", nodes = 5 } = {}): OldServer {
   const srvr = `Zookeeper version: ${version}\nMode: follower\nNode count: ${nodes}\n`;

@@ -1,5 +1,5 @@
 /** Finds wall clocks that differ between the servers, or that jump. */
-import { formatDuration } from "../../output/units.ts";
+import { formatDuration } from "../../../base/index.ts";
 import { eachServer, gap, given, warning } from "../check.ts";
 import type { Check, Outcome } from "../check.ts";
 import { Missing } from "../facts.ts";

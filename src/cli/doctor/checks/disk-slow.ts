@@ -1,5 +1,5 @@
 /** Finds disks whose syncs are slow. Every write waits for the syncs of a majority. */
-import { formatDuration } from "../../output/units.ts";
+import { formatDuration } from "../../../base/index.ts";
 import { error, gap, given, optional, subjectsOf, warning } from "../check.ts";
 import type { Check, Outcome } from "../check.ts";
 import { Missing } from "../facts.ts";

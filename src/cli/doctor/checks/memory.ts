@@ -1,5 +1,5 @@
 /** Finds swapping, heaps that may outgrow their container, and processes that stand still. */
-import { formatBytes, formatDuration } from "../../output/units.ts";
+import { formatBytes, formatDuration } from "../../../base/index.ts";
 import { gap, given, optional, warning } from "../check.ts";
 import type { Check, Outcome } from "../check.ts";
 import { Missing } from "../facts.ts";

@@ -1,5 +1,5 @@
 /** Finds an ensemble that does not serve, and members that are down. It always runs, and first. */
-import { problemOfCause, rankOf, stepFor } from "../../status/problems.ts";
+import { problemOfCause, rankOf, stepFor } from "../../../survey/index.ts";
 import { UNADDRESSED } from "../absent-servers.ts";
 import type { Facts, ServerFacts } from "../facts.ts";
 import { error, gap, optional } from "../check.ts";

@@ -1,6 +1,6 @@
 /** Finds limits on the size of messages that differ, and nodes that come close to them. */
+import { formatBytes, formatCount } from "../../../base/index.ts";
 import { DEFAULT_JUTE_MAX_BYTES } from "../../../wire/index.ts";
-import { formatBytes, formatCount } from "../../output/units.ts";
 import { error, gap, given, optional, subjectsOf, warning } from "../check.ts";
 import type { Check, Outcome } from "../check.ts";
 import type { Facts, LargeNode } from "../facts.ts";

@@ -1,9 +1,7 @@
 /** Asks a server for its metrics, its connections and its clock, as far as words tell them. */
 import { formatId } from "../../output/json-line.ts";
-import type { AdminBody } from "../../members/ask-admin.ts";
-import { p99Of, totalsOf } from "../../members/ask-monitor.ts";
-import type { Monitor } from "../../members/ask-monitor.ts";
-import { numberOf, parseCons, parseMntr } from "../../members/parse-words.ts";
+import { numberOf, p99Of, parseCons, parseMntr, totalsOf } from "../../../survey/index.ts";
+import type { AdminBody, Monitor } from "../../../survey/index.ts";
 import { Missing } from "../facts.ts";
 import type { ClockOffset, Known, ServerFacts } from "../facts.ts";
 import type { GatherOptions } from "./gather-options.ts";

@@ -4,9 +4,8 @@
  */
 import { ConfigError, surveyProperties, surveySettings } from "../../../config/index.ts";
 import type { QuorumConfig } from "../../../wire/index.ts";
-import { askAdmin } from "../../members/ask-admin.ts";
-import type { AdminAddress, Failure } from "../../members/member.ts";
-import { parseMembership } from "../../members/parse-words.ts";
+import { askAdmin, parseMembership } from "../../../survey/index.ts";
+import type { AdminAddress, Failure } from "../../../survey/index.ts";
 import { Missing } from "../facts.ts";
 import type { ClockOffset, Known, ServerFacts, Settings } from "../facts.ts";
 import type { GatherOptions, Target } from "./gather-options.ts";

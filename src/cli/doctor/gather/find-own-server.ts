@@ -7,9 +7,8 @@ import { WILDCARD_HOSTS } from "../../../config/index.ts";
 import type { ServerConfig } from "../../../config/index.ts";
 import { probePort, resolveHost } from "../../../server/index.ts";
 import { VERSION_FOLDER } from "../../../storage/index.ts";
-import { askServer, askWord } from "../../members/ask-word.ts";
-import type { Member } from "../../members/member.ts";
-import { parseConf } from "../../members/parse-words.ts";
+import { askServer, askWord, parseConf } from "../../../survey/index.ts";
+import type { Member } from "../../../survey/index.ts";
 import { isOwnAddress } from "../addresses.ts";
 import type { GatherOptions } from "./gather-options.ts";
 

@@ -1,9 +1,8 @@
 /** Finds the servers to ask: all members of the ensemble, and all that the user has named. */
 import { ZkError, formatServer, parseConnectString } from "../../../client/index.ts";
 import type { ServerAddress } from "../../../client/index.ts";
-import { askServer } from "../../members/ask-word.ts";
-import { findMembers } from "../../members/find-members.ts";
-import type { Member } from "../../members/member.ts";
+import { askServer, findMembers } from "../../../survey/index.ts";
+import type { Member } from "../../../survey/index.ts";
 import { wrongValue } from "../../option-values.ts";
 import { CommandError } from "../../output/command-error.ts";
 import type { Local } from "./gather-file.ts";

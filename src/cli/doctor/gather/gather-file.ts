@@ -2,7 +2,7 @@
 import { quorumConfigOf } from "../../../config/index.ts";
 import type { ConfigSource, ServerConfig } from "../../../config/index.ts";
 import { checkSafety, checkSurroundings, readHost } from "../../../server/index.ts";
-import type { Member } from "../../members/member.ts";
+import type { Member } from "../../../survey/index.ts";
 import { Missing } from "../facts.ts";
 import type { FileFacts, Known } from "../facts.ts";
 import { findOwnServer } from "./find-own-server.ts";

@@ -1,7 +1,6 @@
 /** What the gathering of facts needs to know, and whom it asks. */
 import type { Clock } from "../../../base/index.ts";
-import type { FindOptions } from "../../members/identify-server.ts";
-import type { Member } from "../../members/member.ts";
+import type { FindOptions, Member } from "../../../survey/index.ts";
 import type { Progress } from "../../output/progress.ts";
 import { Missing } from "../facts.ts";
 import type { FileFacts, Placement } from "../facts.ts";

@@ -2,11 +2,8 @@
 import path from "node:path";
 import type { ServerAddress } from "../../../client/index.ts";
 import { probePort, resolveHost } from "../../../server/index.ts";
-import { adminOf } from "../../members/ask-admin.ts";
-import { askServer } from "../../members/ask-word.ts";
-import { identifyServer } from "../../members/identify-server.ts";
-import { numberOf, parseConf } from "../../members/parse-words.ts";
-import type { ServerReport } from "../../members/parse-words.ts";
+import { adminOf, askServer, identifyServer, numberOf, parseConf } from "../../../survey/index.ts";
+import type { ServerReport } from "../../../survey/index.ts";
 import { absentServer } from "../absent-servers.ts";
 import { optional } from "../check.ts";
 import { MONITORING_WORDS } from "../checks/monitoring.ts";

@@ -2,7 +2,7 @@
 import { Ajv } from "ajv/dist/jtd.js";
 import type { JTDSchemaType } from "ajv/dist/jtd.js";
 import type { FolderReport, HostAnswer, HostReport, PeerReport } from "../../../server/index.ts";
-import type { AdminBody } from "../../members/ask-admin.ts";
+import type { AdminBody } from "../../../survey/index.ts";
 
 const text = { type: "string" } as const;
 const number = { type: "float64" } as const;

@@ -3,10 +3,8 @@
  * instead. A question that fails both ways becomes a `Missing`, with the way to allow it.
  */
 import type { ServerAddress } from "../../../client/index.ts";
-import { askAdmin } from "../../members/ask-admin.ts";
-import type { AdminBody } from "../../members/ask-admin.ts";
-import { askWord } from "../../members/ask-word.ts";
-import type { AdminAddress, Failure } from "../../members/member.ts";
+import { askAdmin, askWord } from "../../../survey/index.ts";
+import type { AdminAddress, AdminBody, Failure } from "../../../survey/index.ts";
 import { Missing } from "../facts.ts";
 import type { Known } from "../facts.ts";
 import type { GatherOptions } from "./gather-options.ts";

@@ -3,9 +3,9 @@
  * requests are under way at a time, and the numbers of nodes and seconds are limited. The parents
  * take turns, so that one huge folder does not hide all others.
  */
+import { formatCount } from "../../../base/index.ts";
 import { ZkError, joinPath } from "../../../client/index.ts";
 import type { EnsembleClient } from "../../../client/index.ts";
-import { formatCount } from "../../output/units.ts";
 import { Missing } from "../facts.ts";
 import type { LargeNode, TreeFacts } from "../facts.ts";
 import type { GatherOptions } from "./gather-options.ts";

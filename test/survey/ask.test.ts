@@ -3,8 +3,8 @@ import { once } from "node:events";
 import { createServer } from "node:net";
 import type { AddressInfo, Socket } from "node:net";
 import { expect, onTestFinished, test } from "vitest";
-import { askAdmin } from "../../../src/cli/members/ask-admin.ts";
-import { askServer, askWord } from "../../../src/cli/members/ask-word.ts";
+import { askAdmin } from "../../src/survey/members/ask-admin.ts";
+import { askServer, askWord } from "../../src/survey/members/ask-word.ts";
 
 const patient = { timeoutMs: 60_000 };
 

@@ -1,7 +1,7 @@
 /** Computes the load of one member from two readings of its counters. No I/O. */
+import { formatHex } from "../../wire/index.ts";
 import { totalsOf } from "../members/ask-monitor.ts";
 import type { Monitor } from "../members/ask-monitor.ts";
-import { formatId } from "../output/json-line.ts";
 import type { ClientLoad, PathLoad, Rates } from "./load-result.ts";
 import type { Counts, Traffic } from "./parse-traffic.ts";
 import type { Counters } from "./sample-load.ts";
@@ -108,7 +108,7 @@ function loadOfConnections(interval: Interval): ClientLoad[] {
   return after.connections.value.flatMap(({ address, session, received }) => {
     const requests = (received - (earlier.get(address) ?? 0)) / secondsOf(interval);
     if (requests <= 0) return [];
-    const client = { address: address.replace(/:\d+$/u, ""), session: formatId(session), server };
+    const client = { address: address.replace(/:\d+$/u, ""), session: formatHex(session), server };
     return { ...client, requests, ...unknownRates, watches: null };
   });
 }

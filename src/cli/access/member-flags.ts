@@ -1,12 +1,12 @@
 /** Turns the options of a command into the servers that it looks at. */
 import { ZkError, parseConnectString } from "../../client/index.ts";
-import { readAccess } from "../access/read-access.ts";
-import type { ServerFlags } from "../access/server-options.ts";
+import { readAccess } from "./read-access.ts";
+import type { ServerFlags } from "./server-options.ts";
 import { readMs, wrongValue } from "../option-values.ts";
 import type { CommandDeps } from "../output/command-deps.ts";
 import { CommandError } from "../output/command-error.ts";
-import { findMembers } from "./find-members.ts";
-import type { Member, Members, Target } from "./member.ts";
+import { findMembers } from "../../survey/index.ts";
+import type { Member, Members, Target } from "../../survey/index.ts";
 
 export interface MemberFlags extends ServerFlags {
   readonly adminPort?: string;

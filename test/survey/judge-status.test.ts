@@ -1,14 +1,14 @@
 /** The conclusions of `status`, from answers as servers give them. */
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { failure } from "../../../src/cli/members/member.ts";
-import type { FailureCode, Member } from "../../../src/cli/members/member.ts";
-import { parseMembership, parseMntr, parseSrvr } from "../../../src/cli/members/parse-words.ts";
-import { formatStatus } from "../../../src/cli/status/format-status.ts";
-import type { Look } from "../../../src/cli/status/gather-status.ts";
-import { judgeStatus } from "../../../src/cli/status/judge-status.ts";
-import { failuresToStop } from "../../../src/cli/status/quorum-margin.ts";
-import { Voters, bitCount } from "../../../src/zab/quorum.ts";
+import { failure } from "../../src/survey/members/member.ts";
+import type { FailureCode, Member } from "../../src/survey/members/member.ts";
+import { parseMembership, parseMntr, parseSrvr } from "../../src/survey/members/parse-words.ts";
+import { formatStatus } from "../../src/cli/status/format-status.ts";
+import type { Look } from "../../src/survey/status/gather-status.ts";
+import { judgeStatus } from "../../src/survey/status/judge-status.ts";
+import { failuresToStop } from "../../src/survey/status/quorum-margin.ts";
+import { Voters, bitCount } from "../../src/zab/quorum.ts";
 
 const lines = (count: number): string[] =>
   Array.from({ length: count }, (_, at) => `server.${at + 1}=zk${at + 1}:2888:3888;2181`);

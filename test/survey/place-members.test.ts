@@ -1,9 +1,9 @@
 /** The addresses of members, from a configuration and the servers that the user has named. */
 import { expect, test } from "vitest";
-import { parseMembership } from "../../../src/cli/members/parse-words.ts";
-import { chooseConfig, listMembers, placeSeeds } from "../../../src/cli/members/place-members.ts";
-import type { Seed } from "../../../src/cli/members/place-members.ts";
-import { formatServer, parseConnectString } from "../../../src/client/index.ts";
+import { parseMembership } from "../../src/survey/members/parse-words.ts";
+import { chooseConfig, listMembers, placeSeeds } from "../../src/survey/members/place-members.ts";
+import type { Seed } from "../../src/survey/members/place-members.ts";
+import { formatServer, parseConnectString } from "../../src/client/index.ts";
 
 function seed(server: string, id: number | null = null, ...lines: string[]): Seed {
   const text = lines.map((line, at) => (line.includes("=") ? line : `server.${at + 1}=${line}`));

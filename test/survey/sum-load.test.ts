@@ -1,11 +1,11 @@
 /** The load of an ensemble, from the counters of its members. */
 import { expect, test } from "vitest";
-import { failure } from "../../../src/cli/members/member.ts";
-import { parseCons, parseMntr, parseSrvr } from "../../../src/cli/members/parse-words.ts";
-import { formatLoad } from "../../../src/cli/top/format-load.ts";
-import { parseTraffic } from "../../../src/cli/top/parse-traffic.ts";
-import type { Counters, LoadSample } from "../../../src/cli/top/sample-load.ts";
-import { sumLoad } from "../../../src/cli/top/sum-load.ts";
+import { failure } from "../../src/survey/members/member.ts";
+import { parseCons, parseMntr, parseSrvr } from "../../src/survey/members/parse-words.ts";
+import { formatLoad } from "../../src/cli/top/format-load.ts";
+import { parseTraffic } from "../../src/survey/load/parse-traffic.ts";
+import type { Counters, LoadSample } from "../../src/survey/load/sample-load.ts";
+import { sumLoad } from "../../src/survey/load/sum-load.ts";
 
 const refused = failure("notAllowed", "not allowed");
 

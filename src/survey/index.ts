@@ -1,0 +1,27 @@
+/** Public API of `survey/`: asks the servers of any ensemble for their state and load. */
+export type { Load, Rates } from "./load/load-result.ts";
+export { sampleLoad } from "./load/sample-load.ts";
+export { sumLoad } from "./load/sum-load.ts";
+export { adminOf, askAdmin } from "./members/ask-admin.ts";
+export type { AdminBody } from "./members/ask-admin.ts";
+export { askMonitor, p99Of, totalsOf } from "./members/ask-monitor.ts";
+export type { Monitor } from "./members/ask-monitor.ts";
+export { askServer, askWord } from "./members/ask-word.ts";
+export { findMembers, withConfig } from "./members/find-members.ts";
+export { identifyServer } from "./members/identify-server.ts";
+export type { FindOptions } from "./members/identify-server.ts";
+export type { AdminAddress, Failure, Member, Members, Target } from "./members/member.ts";
+export {
+  numberOf,
+  parseConf,
+  parseCons,
+  parseMembership,
+  parseMntr,
+} from "./members/parse-words.ts";
+export type { Cause, Mode, ServerReport } from "./members/parse-words.ts";
+export { gatherStatus } from "./status/gather-status.ts";
+export { judgeStatus } from "./status/judge-status.ts";
+export { describeProblem, problemOfCause, rankOf, stepFor } from "./status/problems.ts";
+export type { Problem } from "./status/problems.ts";
+export { failuresToStop } from "./status/quorum-margin.ts";
+export type { MemberStatus, Status } from "./status/status-result.ts";
