@@ -38,3 +38,5 @@ export type { PartitionerOptions, Share } from "./groups/partitioner.ts";
 export { childrenOf } from "./nodes.ts";
 export { hasCode, orNull, patiently, pause, unlessAborted } from "./patience.ts";
 export { ReadBacklog } from "./read-backlog.ts";
+export { deleteInBatches, scanSubtree } from "./subtree.ts";
+export type { ScannedNode, SubtreeScan } from "./subtree.ts";

@@ -5,8 +5,7 @@
  * the servers' own nodes.
  */
 import { formatCount } from "../../base/index.ts";
-import { ZkError } from "../../client/index.ts";
-import type { EnsembleClient } from "../../client/index.ts";
+import { deleteInBatches } from "../../recipes/index.ts";
 import { CommandError } from "../output/command-error.ts";
 import { formatNodeCount } from "./format-node-count.ts";
 import { scanTree } from "./scan-tree.ts";
@@ -16,8 +15,6 @@ import type { ShellContext } from "./shell-context.ts";
 import { stoppable } from "./stoppable.ts";
 
 const BATCH_MAX_DEFAULT = 1000;
-/** The most path bytes in a batch, well below the size of a request that servers accept. */
-const BATCH_BYTES_MAX = 512 * 1024;
 
 /** Nodes that the servers refuse to delete; the nodes below them matter to all clients. */
 const ownNodes: readonly string[] = ["/zookeeper", "/zookeeper/config", "/zookeeper/quota"];
@@ -96,53 +93,15 @@ function deleteNodes(context: ShellContext, doomed: Doomed, batchMax: number): P
   return stoppable(context, async (signal) => {
     let done = 0;
     try {
-      for (const batch of batchesOf(paths, batchMax)) {
-        signal.throwIfAborted();
-        await deleteBatch(client, batch);
-        done += batch.length;
+      for await (done of deleteInBatches(client, paths, batchMax)) {
         onProgress(done, paths.length);
+        if (done < paths.length) signal.throwIfAborted();
       }
     } catch (error) {
       if (done > 0) remark(`Deleted ${formatCount(done)} of ${formatNodeCount(paths.length)}`);
       throw error;
     }
   });
-}
-
-function* batchesOf(paths: readonly string[], batchMax: number): Generator<string[]> {
-  let batch: string[] = [];
-  let bytes = 0;
-  for (const path of paths) {
-    const pathBytes = Buffer.byteLength(path);
-    if (batch.length === batchMax || (batch.length > 0 && bytes + pathBytes > BATCH_BYTES_MAX)) {
-      yield batch;
-      [batch, bytes] = [[], 0];
-    }
-    batch.push(path);
-    bytes += pathBytes;
-  }
-  if (batch.length > 0) yield batch;
-}
-
-async function deleteBatch(client: EnsembleClient, paths: readonly string[]): Promise<void> {
-  try {
-    await client.multi(paths.map((path) => ({ type: "delete", path })));
-  } catch (error) {
-    const failure = ZkError.from(error);
-    // Another client has deleted one of the nodes.
-    if (failure.code === "noNode") await deleteSingly(client, paths);
-    else throw ZkError.withCode(failure.code, "delete", { path: failure.path, cause: error });
-  }
-}
-
-async function deleteSingly(client: EnsembleClient, paths: readonly string[]): Promise<void> {
-  for (const path of paths) {
-    try {
-      await client.delete(path);
-    } catch (error) {
-      if (!(error instanceof ZkError) || error.code !== "noNode") throw error;
-    }
-  }
 }
 
 function refusal(path: string, reason: string): CommandError {

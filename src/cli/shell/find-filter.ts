@@ -1,7 +1,7 @@
 /** Reads the conditions of `find`, such as `--bytes '>500k'`, and combines them into one test. */
 import { baseName } from "../../wire/index.ts";
 import { readDuration, wrongValue } from "../option-values.ts";
-import type { ScannedNode } from "./scan-tree.ts";
+import type { ScannedNode } from "../../recipes/index.ts";
 
 type Test<Value> = (value: Value) => boolean;
 

@@ -6,7 +6,7 @@ import { formatId } from "../output/json-line.ts";
 import { formatTable } from "../output/table.ts";
 import { readFilter } from "./find-filter.ts";
 import { comparePaths, scanTree } from "./scan-tree.ts";
-import type { ScannedNode } from "./scan-tree.ts";
+import type { ScannedNode } from "../../recipes/index.ts";
 import type { ShellCommand } from "./shell-command.ts";
 
 /** For each order, the figure whose largest value comes first. Equal figures are in path order. */

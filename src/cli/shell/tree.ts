@@ -6,7 +6,7 @@ import { baseName } from "../../wire/index.ts";
 import { readCount } from "../option-values.ts";
 import { formatNodeCount } from "./format-node-count.ts";
 import { comparePaths, scanTree } from "./scan-tree.ts";
-import type { ScannedNode } from "./scan-tree.ts";
+import type { ScannedNode } from "../../recipes/index.ts";
 import type { ShellCommand } from "./shell-command.ts";
 
 export const tree: ShellCommand = {

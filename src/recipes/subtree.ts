@@ -1,0 +1,120 @@
+/**
+ * Reads and deletes whole subtrees, with many requests on their way at a time. Others may write
+ * meanwhile, so the nodes that a scan finds may never have existed all at the same time.
+ */
+import { ZkError, joinPath } from "../client/index.ts";
+import type { EnsembleClient, Stat } from "../client/index.ts";
+
+/** Nodes whose requests are sent together. */
+const NODES_AT_ONCE = 250;
+/** The most path bytes in a batch, well below the size of a request that servers accept. */
+const BATCH_BYTES_MAX = 512 * 1024;
+
+export interface ScannedNode {
+  readonly path: string;
+  /** 0 for the root of the scan. */
+  readonly depth: number;
+  readonly stat: Stat;
+}
+
+export interface SubtreeScan {
+  readonly root: string;
+  /** Completes the message "Cannot …" if the root does not exist. */
+  readonly action: string;
+  /** @default no limit */
+  readonly depthMax?: number;
+  /** Gets parents before their children. It may read the node: the next requests wait for it. */
+  readonly visit: (node: ScannedNode) => Promise<void> | void;
+  /** Gets each node below the root that may not be read. Without it, the scan fails there. */
+  readonly onDenied?: ((path: string, error: ZkError) => void) | undefined;
+}
+
+/**
+ * Visits the nodes level by level. Yields their number so far after each batch.
+ * @throws ZkError `noNode` when the root does not exist.
+ */
+export async function* scanSubtree(
+  client: EnsembleClient,
+  { root, action, depthMax = Infinity, visit, onDenied }: SubtreeScan,
+): AsyncGenerator<number, void, undefined> {
+  const read = async (path: string, depth: number): Promise<string[]> => {
+    try {
+      const { children, stat } = await client.getChildren(path);
+      await visit({ path, depth, stat });
+      return depth < depthMax ? children.map((name) => joinPath(path, name)) : [];
+    } catch (error) {
+      if (!(error instanceof ZkError)) throw error;
+      if (error.code === "noNode") {
+        if (depth === 0) throw ZkError.withCode("noNode", action, { path });
+        return [];
+      }
+      if (error.code !== "noAuth" || depth === 0 || onDenied === undefined) throw error;
+      onDenied(path, error);
+      return [];
+    }
+  };
+  let done = 0;
+  for (let [level, depth] = [[root], 0]; level.length > 0; depth++) {
+    const below: string[][] = [];
+    for (let at = 0; at < level.length; at += NODES_AT_ONCE) {
+      const batch = level.slice(at, at + NODES_AT_ONCE);
+      below.push(...(await Promise.all(batch.map((path) => read(path, depth)))));
+      done += batch.length;
+      yield done;
+    }
+    level = below.flat();
+  }
+}
+
+/**
+ * Deletes the nodes in this order, in transactions of at most `batchMax`. Yields their number so far
+ * after each. Nodes that are gone already count too.
+ */
+export async function* deleteInBatches(
+  client: EnsembleClient,
+  paths: readonly string[],
+  batchMax: number,
+): AsyncGenerator<number, void, undefined> {
+  let done = 0;
+  for (const batch of batchesOf(paths, batchMax)) {
+    await deleteBatch(client, batch);
+    done += batch.length;
+    yield done;
+  }
+}
+
+function* batchesOf(paths: readonly string[], batchMax: number): Generator<string[]> {
+  let batch: string[] = [];
+  let bytes = 0;
+  for (const path of paths) {
+    const pathBytes = Buffer.byteLength(path);
+    if (batch.length === batchMax || (batch.length > 0 && bytes + pathBytes > BATCH_BYTES_MAX)) {
+      yield batch;
+      [batch, bytes] = [[], 0];
+    }
+    batch.push(path);
+    bytes += pathBytes;
+  }
+  if (batch.length > 0) yield batch;
+}
+
+async function deleteBatch(client: EnsembleClient, paths: readonly string[]): Promise<void> {
+  try {
+    await client.multi(paths.map((path) => ({ type: "delete", path })));
+  } catch (error) {
+    const failure = ZkError.from(error);
+    // Another client has deleted one of the nodes.
+    if (failure.code === "noNode") await deleteSingly(client, paths);
+    else throw ZkError.withCode(failure.code, "delete", { path: failure.path, cause: error });
+  }
+}
+
+async function deleteSingly(client: EnsembleClient, paths: readonly string[]): Promise<void> {
+  for (const path of paths) {
+    try {
+      await client.delete(path);
+    } catch (error) {
+      if (!(error instanceof ZkError) || error.code !== "noNode") throw error;
+    }
+  }
+}
