@@ -127,12 +127,20 @@ module.exports = {
       name: "no-development-packages",
       comment: "A package that the product imports belongs to 'dependencies'",
       severity: "error",
-      from: { path: "^src/" },
+      // The build bundles the packages of the console's page.
+      from: { path: "^src/", pathNot: "^src/console/page/" },
       // Types of "node" are those of @types/node, not of the package that brings Node.js.
       to: {
         dependencyTypes: ["npm-dev"],
         dependencyTypesNot: ["type-only", "triple-slash-type-reference"],
       },
+    },
+    {
+      name: "page-in-the-browser",
+      comment: "The console's page runs in a browser: it shares only base and the types of calls",
+      severity: "error",
+      from: { path: "^src/console/page/" },
+      to: { path: "^src/", pathNot: "^src/(base|console/(page|api))/" },
     },
     {
       name: "resolvable",

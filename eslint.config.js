@@ -122,7 +122,7 @@ export default defineConfig(
     },
   },
   {
-    files: ["src/**/*.ts"],
+    files: ["src/**/*.{ts,tsx}"],
     ignores: ["src/main/**"],
     rules: {
       "no-restricted-properties": ["error", ...NO_PROCESS_CONTROL],
@@ -155,7 +155,7 @@ export default defineConfig(
   },
   { files: ["src/main/**", "src/cli/**", "bench/**", ".ci/**"], rules: { "no-console": "off" } },
   {
-    files: ["src/**/*.ts", "bench/**/*.ts"],
+    files: ["src/**/*.{ts,tsx}", "bench/**/*.ts"],
     ignores: TABLES,
     // What explains the code does not count: it must not be a reason to cut a file, or itself.
     rules: { "max-lines": ["error", { max: 375, skipComments: true }] },

@@ -10,6 +10,7 @@ import { brotliCompressSync, constants } from "node:zlib";
 import { build } from "rolldown";
 import type { BuildOptions, OutputChunk, Plugin } from "rolldown";
 import { manifest, quickstartFile } from "../src/main/installation.ts";
+import { buildPage } from "./build-page.ts";
 import { programOptions } from "./bundle-options.ts";
 import { formatNotices } from "./single/notices.ts";
 
@@ -19,22 +20,26 @@ const REQUIRED_PACKAGES = ["jks-js", "node-forge"];
 /** The highest quality saves another tenth, and takes ten times as long. */
 const COMPRESSION = { params: { [constants.BROTLI_PARAM_QUALITY]: 9 } };
 
-/** Replaces the two modules through which our code finds files beside itself. */
+/** Replaces the modules through which our code finds files beside itself. */
 const standIns: Plugin = {
   name: "stand-ins",
   resolveId(source, importer = "") {
     if (!importer.startsWith(resolve("src"))) return null;
     if (source === "node:worker_threads") return resolve(".ci/single/worker-threads.ts");
-    const isInstallation =
-      resolve(dirname(importer), source) === resolve("src/main/installation.ts");
-    return isInstallation ? resolve(".ci/single/installation.ts") : null;
+    const name = ["installation.ts", "console-page.ts"].find((each) => {
+      return resolve(dirname(importer), source) === resolve("src/main", each);
+    });
+    return name === undefined ? null : resolve(".ci/single", name);
   },
 };
+
+const page = await buildPage();
 
 async function bundle(options: BuildOptions): Promise<OutputChunk[]> {
   const { version, engines } = manifest;
   const define = {
     MANIFEST: JSON.stringify({ version, engines }),
+    CONSOLE_PAGE: JSON.stringify(page),
     QUICKSTART: JSON.stringify(readFileSync(quickstartFile(), "utf8")),
   };
   const { output } = await build({

@@ -43,7 +43,7 @@ const VAGUE_NAMES = new Set(["common", "helpers", "misc", "types", "util", "util
 function sources(...folders: readonly string[]): Source[] {
   return folders.flatMap((folder) =>
     readdirSync(folder, { recursive: true, withFileTypes: true })
-      .filter((entry) => entry.isFile() && entry.name.endsWith(".ts"))
+      .filter((entry) => entry.isFile() && /\.tsx?$/.test(entry.name))
       .map((entry) => `${entry.parentPath}/${entry.name}`)
       .sort()
       .map((path) => ({ path, text: readFileSync(path, "utf8") })),
@@ -105,7 +105,7 @@ test("every file of src/ and bench/ begins with a comment that says what it is",
 
 test("file names are kebab-case and say what is in the file", () => {
   const odd = everything.filter(({ path }) => {
-    const name = basename(path).replace(/(\.test|\.d)?\.ts$/, "");
+    const name = basename(path).replace(/(\.test|\.d)?\.tsx?$/, "");
     return !/^[a-z0-9]+(-[a-z0-9]+)*$/.test(name) || VAGUE_NAMES.has(name);
   });
   expect(odd.map(({ path }) => path)).toEqual([]);

@@ -3,6 +3,8 @@ export { registerAdopt } from "./adopt.ts";
 export { registerBackup } from "./backup.ts";
 export { registerBlame } from "./blame.ts";
 export { registerCompletion } from "./completion.ts";
+export { registerConsole } from "./console.ts";
+export type { ConsoleDeps } from "./console/console-options.ts";
 export { registerDecrypt } from "./decrypt.ts";
 export { registerDoctor } from "./doctor.ts";
 export { addExamples } from "./examples.ts";

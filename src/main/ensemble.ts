@@ -31,6 +31,7 @@ const servingCommands = new Set([
   "server",
   "member",
   "operator",
+  "console",
   "archive",
   "serve",
   "start",
@@ -61,6 +62,7 @@ async function main(): Promise<void> {
     self: commandOf("ensemble", process.execArgv),
     watchdog: commandOf("watchdog"),
     quickstartFile,
+    readConsolePage: async () => (await import("./console-page.ts")).readConsolePage(),
     startServer: async (options) => {
       tuneEngine();
       // Loaded only here to save memory, because commands such as the operator run no server.

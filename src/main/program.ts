@@ -12,6 +12,7 @@ import {
   registerBackup,
   registerBlame,
   registerCompletion,
+  registerConsole,
   registerDecrypt,
   registerDoctor,
   registerInspect,
@@ -31,11 +32,11 @@ import {
   registerVersion,
   setUsageExitCode,
 } from "../cli/index.ts";
-import type { CommandDeps, ScriptDeps, ServeDeps } from "../cli/index.ts";
+import type { ConsoleDeps, ScriptDeps, ServeDeps } from "../cli/index.ts";
 import { loadServerConfig } from "../config/index.ts";
 
 /** What the commands need from the process that runs them. */
-export interface ProgramDeps extends CommandDeps, ScriptDeps, Omit<ServeDeps, "loadServerConfig"> {
+export interface ProgramDeps extends ConsoleDeps, ScriptDeps, Omit<ServeDeps, "loadServerConfig"> {
   readonly version: string;
   /** The name of this machine. */
   readonly host: string;
@@ -52,6 +53,7 @@ export function createProgram(deps: ProgramDeps): Command {
   );
   registerServingCommands(program, deps);
   registerStatus(program, deps);
+  registerConsole(program, deps);
   registerDataCommands(program, deps);
   registerAdopt(program, deps);
   registerKubectl(program, deps);

@@ -1,0 +1,38 @@
+/** Defines `ensemble console`. */
+import type { Command } from "commander";
+import { addServerOptions } from "./access/server-options.ts";
+import type { ConsoleDeps, ConsoleFlags } from "./console/console-options.ts";
+import { addConsoleOptions } from "./console/console-options.ts";
+import { addExamples } from "./examples.ts";
+
+export function registerConsole(program: Command, deps: ConsoleDeps): void {
+  const command = program
+    .command("console")
+    .helpGroup("Look:")
+    .summary("show an ensemble in the browser")
+    .description(
+      "Show an ensemble in the browser, also an Apache ZooKeeper one, until Ctrl-C.\n" +
+        "Open the address that it prints: it has the token for the login.",
+    );
+  addConsoleOptions(command)
+    .option("--host <address>", "the address to listen on", "127.0.0.1")
+    .option(
+      "--public-url <url>",
+      "an address under which a proxy or a DNS name offers the console; repeat it for several",
+      (url: string, urls: string[] = []) => [...urls, url],
+    )
+    .option("--login-token-file <file>", "a file with the token (default: a new one at each start)")
+    .option("--user <name>", "the name for the audit log (default: your login name)")
+    .option("--admin-port <port>", "the servers' admin port; Ensemble's servers report it");
+  addServerOptions(command, { timeoutMs: 2000, sessionTimeoutMs: 10_000 }).action(
+    async (flags: ConsoleFlags) => {
+      const { runConsole } = await import("./console/run-console.ts");
+      await runConsole(flags, deps);
+    },
+  );
+  addExamples(
+    command,
+    ["console -s zk1:2181", "Look at an ensemble, and edit its nodes"],
+    ["console -s zk1:2181 --read-only", "Only look"],
+  );
+}

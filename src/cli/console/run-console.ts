@@ -1,0 +1,42 @@
+/** `ensemble console`: the console of the ensemble that the options name. */
+import { userInfo } from "node:os";
+import { Site } from "../../console/index.ts";
+import { formatServer, parseConnectString } from "../../client/index.ts";
+import type { Target } from "../../survey/index.ts";
+import { connectByFlags } from "../access/connect.ts";
+import { targetByFlags } from "../access/member-flags.ts";
+import type { ConsoleDeps, ConsoleFlags } from "./console-options.ts";
+import { serveSite } from "./serve-site.ts";
+
+export async function runConsole(flags: ConsoleFlags, deps: ConsoleDeps): Promise<void> {
+  const target = targetByFlags(flags, deps);
+  const site = new Site({
+    name: flags.server,
+    target,
+    clock: deps.clock,
+    connect: async () => {
+      return connectByFlags({ ...flags, server: await allServers(flags.server, target) }, deps.env);
+    },
+  });
+  // While the named server runs, it can tell who the others are.
+  void target.find();
+  await serveSite({ site, caller: { name: flags.user ?? loginName(), lacks: {} } }, flags, deps);
+}
+
+/** Returns the connection string with all members, so that the named one may fail. */
+async function allServers(given: string, target: Target): Promise<string> {
+  const { servers, chroot } = parseConnectString(given);
+  const { members } = await target.find();
+  const own = members.filter(({ isForeign }) => isForeign !== true);
+  const addresses = [...servers, ...own.flatMap(({ address }) => address ?? [])];
+  return [...new Set(addresses.map(formatServer))].join(",") + chroot;
+}
+
+function loginName(): string {
+  try {
+    return userInfo().username;
+  } catch {
+    // In a container, the user may have only a number.
+    return `uid-${process.getuid?.() ?? 0}`;
+  }
+}

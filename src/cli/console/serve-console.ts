@@ -1,0 +1,63 @@
+/** Runs a console behind any gate until it is stopped. */
+import { isIPv6 } from "node:net";
+import { errnoOf } from "../../base/index.ts";
+import { startConsole } from "../../console/index.ts";
+import type { Caller, Gate } from "../../console/index.ts";
+import type { Logger } from "../../observe/index.ts";
+import { wrongValue } from "../option-values.ts";
+import { CommandError } from "../output/command-error.ts";
+import { CONSOLE_PORT } from "./console-options.ts";
+import type { ConsoleDeps, ServingFlags } from "./console-options.ts";
+
+export interface Serving {
+  readonly gate: Gate;
+  readonly logger: Logger;
+  /** Gets the address of the page, once it can be opened. */
+  readonly onListening: (url: URL) => void;
+}
+
+export async function serveConsole(
+  { gate, logger, onListening }: Serving,
+  flags: ServingFlags,
+  deps: ConsoleDeps,
+): Promise<void> {
+  const stopped = new Promise<void>((resolve) => deps.onStopSignal(resolve));
+  const { host = "127.0.0.1" } = flags;
+  const publicUrls = (flags.publicUrl ?? []).map(readPublicUrl);
+  const port = flags.port === undefined ? CONSOLE_PORT : readPort(flags.port);
+  const page = await deps.readConsolePage();
+  const options = { host, publicUrls, gate, page, logger, clock: deps.clock };
+  const running = await startConsole({ ...options, port }).catch(async (cause: unknown) => {
+    const isTaken = errnoOf(cause) === "EADDRINUSE";
+    if (isTaken && flags.port === undefined) return startConsole({ ...options, port: 0 });
+    const reason = isTaken ? "another program uses the port; choose one with --port" : cause;
+    const message = `Cannot listen on port ${port} of ${host}: ${String(reason)}`;
+    throw new CommandError("refused", message, { cause });
+  });
+  onListening(publicUrls[0] ?? new URL(`http://${reachable(host)}:${running.port}/`));
+  await stopped;
+  await running.close();
+}
+
+/** Returns the rights that the flags take from every user. */
+export function lacksByFlags({ readOnly, values }: ServingFlags): Caller["lacks"] {
+  const noValues = "This console was started with --no-values";
+  if (!values) return { read: noValues, edit: noValues };
+  return readOnly === true ? { edit: "This console was started with --read-only" } : {};
+}
+
+function reachable(host: string): string {
+  if (host === "0.0.0.0" || host === "::") return "127.0.0.1";
+  return isIPv6(host) ? `[${host}]` : host;
+}
+
+function readPort(text: string): number {
+  if (/^\d{1,5}$/u.test(text) && Number(text) < 2 ** 16) return Number(text);
+  throw wrongValue("--port", text, "a port, or 0 for any free one");
+}
+
+function readPublicUrl(text: string): URL {
+  const url = URL.parse(text);
+  if (url !== null && /^https?:$/u.test(url.protocol) && url.href === `${url.origin}/`) return url;
+  throw wrongValue("--public-url", text, "an address without a path: https://console.example.org");
+}

@@ -1,0 +1,38 @@
+/** Runs the console of one ensemble for one user, who gets a token. */
+import { randomBytes } from "node:crypto";
+import { createTokenGate } from "../../console/index.ts";
+import type { Caller, Site } from "../../console/index.ts";
+import { readUserText } from "../../files/index.ts";
+import { CommandError } from "../output/command-error.ts";
+import type { ConsoleDeps, ConsoleFlags, ServingFlags } from "./console-options.ts";
+import { lacksByFlags, serveConsole } from "./serve-console.ts";
+
+const TOKEN_LENGTH_MIN = 16;
+
+export async function serveSite(
+  { site, caller }: { readonly site: Site; readonly caller: Caller },
+  flags: ServingFlags & Pick<ConsoleFlags, "loginTokenFile">,
+  deps: ConsoleDeps,
+): Promise<void> {
+  const file = flags.loginTokenFile;
+  const token = file === undefined ? randomBytes(24).toString("base64url") : readToken(file);
+  const lacks = { ...caller.lacks, ...lacksByFlags(flags) };
+  const gate = createTokenGate(token, { site, caller: { ...caller, lacks } });
+  const logger = deps.createLogger({ file: null, level: "info" });
+  const onListening = ({ href }: URL): void => {
+    // Browsers do not send a fragment, so the token is in no log of a proxy.
+    deps.stdout.write(`Console: ${href}${file === undefined ? `#token=${token}` : ""}\n`);
+  };
+  try {
+    await serveConsole({ gate, logger, onListening }, flags, deps);
+  } finally {
+    await site.rest();
+  }
+}
+
+function readToken(file: string): string {
+  const token = readUserText(file).trim();
+  if (token.length >= TOKEN_LENGTH_MIN && /^[!-~]+$/u.test(token)) return token;
+  const expected = `one word of at least ${TOKEN_LENGTH_MIN} ASCII characters`;
+  throw new CommandError("usage", `--login-token-file is '${file}': expected ${expected} in it`);
+}

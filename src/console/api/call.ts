@@ -1,0 +1,53 @@
+/** The description of a call from the page to the console. Both sides are typed by it. */
+import { check, pipe, string } from "valibot";
+import type { GenericSchema, InferInput } from "valibot";
+import { pathProblem } from "../../wire/index.ts";
+
+/** `look`: members, clients, settings and the names of nodes. `read`: values. `edit`: changes. */
+export type Right = "look" | "read" | "edit";
+
+export interface Call<Result = unknown> {
+  readonly needs: Right;
+  readonly input: GenericSchema;
+  /** Exists only as a type. */
+  readonly result: Result;
+  /** The fields of the input that the log shows for a change. Values of nodes never belong here. */
+  readonly logged?: readonly string[];
+}
+
+export type Calls = Readonly<Record<string, Call>>;
+export type InputOf<Described extends Call> = InferInput<Described["input"]>;
+
+/** Declares the type of a call's result, or of each result of a stream. */
+// eslint-disable-next-line @typescript-eslint/no-unnecessary-type-parameters -- carries a type
+export function returns<Result>(): Result {
+  return undefined as Result;
+}
+
+/** A value that the servers cannot tell, with the reason. The page shows it in grey. */
+export interface Unknown {
+  readonly unknown: string;
+}
+
+export const nodePath = pipe(
+  string(),
+  check(
+    (path) => pathProblem(path) === undefined,
+    ({ input }) => `Expected a valid path: ${pathProblem(input) ?? ""}`,
+  ),
+);
+
+export type FailureCode =
+  | "badInput"
+  | "notLoggedIn"
+  | "notAllowed"
+  | "notFound"
+  /** Somebody else has changed what the request is based on. */
+  | "conflict"
+  | "notServing"
+  | "failed";
+
+/** One line of an answer. A failure is the last line. */
+export type Line<Result> =
+  | { readonly result: Result }
+  | { readonly failure: { readonly code: FailureCode; readonly message: string } };

@@ -1,0 +1,11 @@
+/** All calls of the console, by name. */
+import { sessionCalls } from "./session.ts";
+import { treeCalls } from "./tree.ts";
+
+export const calls = {
+  ...sessionCalls,
+  ...treeCalls,
+};
+
+export type AllCalls = typeof calls;
+export type CallName = keyof AllCalls;

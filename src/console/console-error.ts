@@ -1,0 +1,43 @@
+/** The errors that the console shows to its user. */
+import { ZkError } from "../client/index.ts";
+import type { ZkErrorCode } from "../client/index.ts";
+import type { FailureCode } from "./api/call.ts";
+
+export class ConsoleError extends Error {
+  override readonly name = "ConsoleError";
+  readonly code: FailureCode;
+
+  constructor(code: FailureCode, message: string, options?: ErrorOptions) {
+    super(message, options);
+    this.code = code;
+  }
+}
+
+const codes: Partial<Record<ZkErrorCode, FailureCode>> = {
+  badArguments: "badInput",
+  invalidAcl: "badInput",
+  noChildrenForEphemerals: "badInput",
+  noAuth: "notAllowed",
+  authFailed: "notAllowed",
+  sessionClosedRequireSaslAuth: "notAllowed",
+  noNode: "notFound",
+  badVersion: "conflict",
+  nodeExists: "conflict",
+  notEmpty: "conflict",
+  connectionLoss: "notServing",
+  sessionExpired: "notServing",
+  clientClosed: "notServing",
+  notReadOnly: "notServing",
+};
+
+/** Returns the error for the user, or null for a bug. Expected errors have a code. */
+export function explain(error: unknown): ConsoleError | null {
+  if (error instanceof ConsoleError) return error;
+  if (error instanceof ZkError) {
+    const doubt = error.outcomeUnknown ? ". It may have been carried out: look first" : "";
+    return new ConsoleError(codes[error.code] ?? "failed", error.message + doubt);
+  }
+  const isExpected =
+    error instanceof Error && "code" in error && !String(error.code).startsWith("ERR_");
+  return isExpected ? new ConsoleError("failed", error.message) : null;
+}

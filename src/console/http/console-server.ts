@@ -1,0 +1,94 @@
+/** The console's HTTP server: the page, the login, and `POST …/api/NAME` for each call. */
+import { once } from "node:events";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import express from "express";
+import type { Express, NextFunction, Request, Response } from "express";
+import { object, string } from "valibot";
+import type { Clock } from "../../base/index.ts";
+import type { Logger } from "../../observe/index.ts";
+import { calls } from "../api/calls.ts";
+import { ConsoleError, explain } from "../console-error.ts";
+import type { Gate } from "../gate.ts";
+import { endWithFailure, writeResult } from "./answer.ts";
+import { guardOrigin } from "./guard-origin.ts";
+import { Logins } from "./logins.ts";
+import { isCallName, readInput, runCall } from "./run-call.ts";
+import { servePage } from "./serve-page.ts";
+import type { PageFiles } from "./serve-page.ts";
+
+export interface ConsoleOptions {
+  readonly host: string;
+  readonly port: number;
+  readonly publicUrls: readonly URL[];
+  readonly gate: Gate;
+  readonly page: PageFiles;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+export interface RunningConsole {
+  readonly port: number;
+  /** Completes the changes that have begun, and ends everything else. */
+  close(): Promise<void>;
+}
+
+const CALL_PATH = /^(?:\/ensembles\/([a-z0-9.-]+\/[a-z0-9.-]+))?\/api\/(\w+)$/u;
+const LOGIN_BYTES_MAX = 32_000;
+
+/** @throws the system's error if it cannot listen. */
+export async function startConsole(options: ConsoleOptions): Promise<RunningConsole> {
+  const changes = new Set<Promise<void>>();
+  const server = createServer(createApp(options, changes));
+  await once(server.listen(options.port, options.host), "listening");
+  return {
+    port: (server.address() as AddressInfo).port,
+    async close() {
+      server.close();
+      while (changes.size > 0) await Promise.allSettled(changes);
+      server.closeAllConnections();
+    },
+  };
+}
+
+function createApp(options: ConsoleOptions, changes: Set<Promise<void>>): Express {
+  const { gate, logger } = options;
+  const logins = new Logins(options.clock);
+  const requireToken = (request: Request): string => {
+    const token = logins.tokenOf(request);
+    if (token === null) throw new ConsoleError("notLoggedIn", gate.hint);
+    return token;
+  };
+  const app = express().disable("x-powered-by");
+  app.use(guardOrigin(options.publicUrls));
+  app.post("/api/login", async (request, response) => {
+    const schema = object({ token: string() });
+    const { token } = await readInput(schema, { request, response }, LOGIN_BYTES_MAX);
+    await gate.check(token);
+    logins.begin(token, request, response);
+    await writeResult(response, {});
+    response.end();
+  });
+  app.post("/api/logout", async (request, response) => {
+    logins.end(request, response);
+    await writeResult(response, {});
+    response.end();
+  });
+  app.post(CALL_PATH, async (request, response) => {
+    const [, key = null, name = ""] = CALL_PATH.exec(request.path) ?? [];
+    if (!isCallName(name)) throw new ConsoleError("notFound", `There is no call '${name}'`);
+    const admit = async () => gate.admit(requireToken(request), key);
+    const running = runCall(name, { request, response, logger, admit });
+    if (calls[name].needs === "edit") changes.add(running);
+    await running.finally(() => changes.delete(running));
+  });
+  app.get(/^\//u, servePage(options.page));
+  // Express recognises an error handler by its four parameters.
+  app.use((error: unknown, request: Request, response: Response, _next: NextFunction) => {
+    const known = explain(error);
+    if (known === null) logger.error("Call failed", { path: request.path, error });
+    const message = "The console has failed. Its log has the cause";
+    endWithFailure(response, known ?? new ConsoleError("failed", message));
+  });
+  return app;
+}

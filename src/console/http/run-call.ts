@@ -1,0 +1,122 @@
+/** Runs one call: checks the caller's right and the input, answers, and logs changes. */
+import { promisify } from "node:util";
+import express from "express";
+import type { Request, Response } from "express";
+import { getDotPath, safeParse } from "valibot";
+import type { GenericSchema, InferOutput } from "valibot";
+import type { Logger } from "../../observe/index.ts";
+import type { Call } from "../api/call.ts";
+import { calls } from "../api/calls.ts";
+import type { CallName } from "../api/calls.ts";
+import { ConsoleError, explain } from "../console-error.ts";
+import type { Admission } from "../gate.ts";
+import type { Context } from "../handler.ts";
+import { handlers } from "../handlers.ts";
+import { endWithFailure, writeResult } from "./answer.ts";
+
+export interface Exchange {
+  readonly request: Request;
+  readonly response: Response;
+  readonly logger: Logger;
+  /** Asks the gate. */
+  readonly admit: () => Promise<Admission>;
+}
+
+type AnyHandler = (input: unknown, context: Context) => Promise<unknown> | AsyncIterable<unknown>;
+
+/** A stream ends at most so long after its caller has lost the right. */
+const ADMIT_EVERY_MS = 15_000;
+/** A file to import is the largest input. */
+const INPUT_BYTES_MAX = 128_000_000;
+
+export function isCallName(name: string): name is CallName {
+  return Object.hasOwn(calls, name);
+}
+
+export async function runCall(name: CallName, exchange: Exchange): Promise<void> {
+  const { request, response, logger } = exchange;
+  const call: Call = calls[name];
+  const admission = await exchange.admit();
+  const { caller, site } = admission;
+  const record = { call: name, user: caller.name, ensemble: site.options.name };
+  const isChange = call.needs === "edit";
+  let logged = {};
+  try {
+    requireRight(call, admission);
+    const mayBeLarge = caller.lacks.edit === undefined;
+    const input = await readInput(call.input, exchange, mayBeLarge ? INPUT_BYTES_MAX : 1_000_000);
+    logged = pick(input, call.logged ?? []);
+    const signal = isChange ? new AbortController().signal : watchReader(admission, exchange);
+    await site.during(async () => {
+      const answer = (handlers[name] as AnyHandler)(input, { ...admission, signal });
+      const results = answer instanceof Promise ? [await answer] : answer;
+      for await (const result of results) {
+        const written = writeResult(response, result);
+        // A reader that has stopped must not hold up a change.
+        if (!isChange) await written;
+        if (signal.aborted) break;
+      }
+    });
+  } catch (error) {
+    const reason = explain(error)?.message;
+    if (isChange) logger.warn("Change failed", { ...record, ...logged, ip: request.ip, reason });
+    if (isChange || !response.destroyed) throw error;
+  }
+  if (isChange) logger.info("Change made", { ...record, ...logged, ip: request.ip });
+  response.end();
+}
+
+/** Reads the body only now, so that nobody without a right can make the console buffer much. */
+export async function readInput<Schema extends GenericSchema>(
+  schema: Schema,
+  { request, response }: Pick<Exchange, "request" | "response">,
+  limit: number,
+): Promise<InferOutput<Schema>> {
+  try {
+    await promisify(express.json({ limit }))(request, response);
+  } catch (cause) {
+    throw new ConsoleError("badInput", `Expected JSON of at most ${limit} bytes`, { cause });
+  }
+  // Other sites can send forms without asking, but no JSON.
+  if (request.body === undefined) {
+    throw new ConsoleError("badInput", "Expected a body of the type application/json");
+  }
+  const parsed = safeParse(schema, request.body, { abortEarly: true });
+  if (parsed.success) return parsed.output;
+  const [issue] = parsed.issues;
+  throw new ConsoleError("badInput", `${getDotPath(issue) ?? "The input"}: ${issue.message}`);
+}
+
+function requireRight({ needs }: Call, { caller }: Admission): void {
+  const reason = caller.lacks.look ?? caller.lacks[needs];
+  if (reason !== undefined) throw new ConsoleError("notAllowed", reason);
+}
+
+/** Returns a signal that aborts when the page has left, or when its user has lost a right. */
+function watchReader({ caller }: Admission, { response, admit }: Exchange): AbortSignal {
+  const stop = new AbortController();
+  const timer = setInterval(() => {
+    // An empty line keeps proxies from closing a quiet stream.
+    if (response.headersSent && !response.writableEnded) response.write("\n");
+    admit()
+      .then(({ caller: { lacks } }) => {
+        const lost = lacks.look ?? (caller.lacks.read === undefined ? lacks.read : undefined);
+        if (lost !== undefined) throw new ConsoleError("notAllowed", lost);
+      })
+      .catch((error: unknown) => {
+        endWithFailure(response, explain(error) ?? new ConsoleError("failed", String(error)));
+      });
+  }, ADMIT_EVERY_MS);
+  const finish = (): void => {
+    clearInterval(timer);
+    stop.abort();
+  };
+  if (response.destroyed) finish();
+  else response.once("close", finish);
+  return stop.signal;
+}
+
+function pick(input: unknown, fields: readonly string[]): Record<string, unknown> {
+  const all = input as Readonly<Record<string, unknown>>;
+  return Object.fromEntries(fields.map((field) => [field, all[field]]));
+}

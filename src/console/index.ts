@@ -1,0 +1,7 @@
+/** Public API of `console/`: the web console's server. */
+export type { Caller } from "./api/session.ts";
+export { createTokenGate } from "./gate.ts";
+export type { Gate } from "./gate.ts";
+export { startConsole } from "./http/console-server.ts";
+export type { PageFiles } from "./http/serve-page.ts";
+export { Site } from "./site.ts";

@@ -1,0 +1,41 @@
+/** A button that stays reachable when it cannot be used, and then gives the reason. */
+import type { ComponentChildren, JSX } from "preact";
+import { useId } from "preact/hooks";
+import type { Right } from "../../api/call.ts";
+import { useSession } from "./session.ts";
+
+interface Props {
+  readonly children: ComponentChildren;
+  /** Without it, the button submits its form. */
+  readonly onClick?: () => void;
+  readonly look?: "primary" | "danger" | "quiet";
+  readonly needs?: Right;
+  /** Another reason why it cannot be used now. */
+  readonly blockedBy?: string | null | undefined;
+  readonly label?: string;
+}
+
+export function Button({ children, onClick, look, needs, blockedBy, label }: Props): JSX.Element {
+  const { lacks } = useSession();
+  const id = useId();
+  const reason = (needs && lacks[needs]) ?? blockedBy ?? null;
+  return (
+    <span class="hinted">
+      <button
+        type={onClick === undefined ? "submit" : "button"}
+        class={look}
+        aria-label={label}
+        aria-disabled={reason !== null}
+        aria-describedby={reason === null ? undefined : id}
+        onClick={(event) => (reason === null ? onClick?.() : event.preventDefault())}
+      >
+        {children}
+      </button>
+      {reason !== null && (
+        <span id={id} role="tooltip">
+          {reason}
+        </span>
+      )}
+    </span>
+  );
+}

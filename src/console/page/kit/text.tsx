@@ -1,0 +1,63 @@
+/** Shows names, times, failures and unknown values in the same way on every page. */
+import type { JSX } from "preact";
+import { formatCount, formatDuration } from "../../../base/index.ts";
+import type { Unknown } from "../../api/call.ts";
+import type { Failure } from "./request.ts";
+
+/** Characters that are invisible, or that change the order of the text around them. */
+const MISLEADING = /((?![\t\n])[\p{Cc}\p{Cf}\p{Zl}\p{Zp}])/u;
+/** Beyond this number, such characters are still replaced, but get no element of their own. */
+const MARKS_MAX = 200;
+
+/** Shows text that others have written, such as a name or a value, so that it cannot mislead. */
+export function Plain({ text }: { readonly text: string }): JSX.Element {
+  const parts = text.split(MISLEADING).map((part, index) => {
+    if (index % 2 === 0) return part;
+    return `\\u{${(part.codePointAt(0) ?? 0).toString(16)}}`;
+  });
+  const mark = (part: string, index: number) =>
+    index % 2 === 0 ? part : <span class="escaped">{part}</span>;
+  return <bdi class="plain">{parts.length > 2 * MARKS_MAX ? parts.join("") : parts.map(mark)}</bdi>;
+}
+
+export function isUnknown(value: unknown): value is Unknown {
+  return typeof value === "object" && value !== null && "unknown" in value;
+}
+
+/** Shows why something is not known. */
+export function Grey({ value }: { readonly value: Unknown }): JSX.Element {
+  return <span class="unknown">{value.unknown}</span>;
+}
+
+/** Shows a failure, if there is one. */
+export function Problem({ of }: { readonly of: Failure | undefined }): JSX.Element | null {
+  if (of === undefined) return null;
+  return (
+    <p class="problem" role="alert">
+      <Plain text={of.message} />
+    </p>
+  );
+}
+
+/** Shows a moment in the browser's time zone, or as the time that has passed since. */
+export function Time({ ms, ago = false }: { readonly ms: number; ago?: boolean }): JSX.Element {
+  const date = new Date(ms);
+  const passedMs = Date.now() - ms;
+  const since = passedMs < 1000 ? "just now" : `${formatDuration(passedMs)} ago`;
+  const local = date.toLocaleString(undefined, { dateStyle: "medium", timeStyle: "medium" });
+  return (
+    <time dateTime={date.toISOString()} title={date.toISOString()}>
+      {ago ? since : local}
+    </time>
+  );
+}
+
+/** Returns "1 node" or "1,200 nodes". */
+export function countOf(count: number, one: string, many = `${one}s`): string {
+  return `${formatCount(count)} ${count === 1 ? one : many}`;
+}
+
+/** Tells the users of screen readers about a result that does not move the focus. */
+export function announce(text: string): void {
+  document.getElementById("announcer")?.replaceChildren(text);
+}

@@ -1,0 +1,40 @@
+/** The dialog with the keys and the preferences. */
+import type { JSX } from "preact";
+import { Choice } from "../kit/choice.tsx";
+import { Dialog } from "../kit/dialog.tsx";
+import { shortcuts } from "../kit/use-shortcut.ts";
+import { ThemeChoice } from "./theme.tsx";
+
+const KEYS = [
+  ["/", "Search or filter"],
+  ["↑ ↓ Home End", "Move in the tree"],
+  ["→ ←", "Open and close a node"],
+  ["Enter", "Go from the tree to the node"],
+  ["e", "Edit the node's value"],
+  ["Ctrl+Enter", "Save the value"],
+  ["?", "This help"],
+] as const;
+
+export function Help({ onClose }: { readonly onClose: () => void }): JSX.Element {
+  return (
+    <Dialog title="Keys and appearance" onClose={onClose}>
+      <dl class="facts">
+        {KEYS.map(([key, effect]) => (
+          <>
+            <dt>
+              <kbd>{key}</kbd>
+            </dt>
+            <dd>{effect}</dd>
+          </>
+        ))}
+      </dl>
+      <Choice
+        label="Use single letters and signs as shortcuts"
+        isOn={shortcuts.areOn}
+        onChange={(isOn) => (shortcuts.areOn = isOn)}
+      />
+      <ThemeChoice />
+      <a href="/assets/licences.txt">Licences</a>
+    </Dialog>
+  );
+}

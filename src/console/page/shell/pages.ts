@@ -1,0 +1,13 @@
+/** The pages, in the order of the navigation. */
+import type { JSX } from "preact";
+import type { Route } from "../kit/address.ts";
+import { TreePage } from "../tree/tree-page.tsx";
+
+export interface Page {
+  /** The first part of its address. */
+  readonly name: string;
+  readonly title: string;
+  readonly View: (props: { readonly route: Route }) => JSX.Element;
+}
+
+export const pages: readonly Page[] = [{ name: "tree", title: "Tree", View: TreePage }];

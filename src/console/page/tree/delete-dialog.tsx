@@ -1,0 +1,73 @@
+/** Counts a subtree, and deletes exactly what was counted. */
+import type { JSX } from "preact";
+import { useState } from "preact/hooks";
+import { formatCount } from "../../../base/index.ts";
+import { hrefOf, navigate } from "../kit/address.ts";
+import { Button } from "../kit/button.tsx";
+import { Dialog } from "../kit/dialog.tsx";
+import { Plain, Problem, announce, countOf } from "../kit/text.tsx";
+import { useAction } from "../kit/use-action.ts";
+import { useCall } from "../kit/use-call.ts";
+import { parentOf } from "./node-path.ts";
+
+export function DeleteDialog({
+  path,
+  onClose,
+}: {
+  path: string;
+  onClose: () => void;
+}): JSX.Element {
+  const { result: doomed, failure, reload } = useCall("countDoomed", { path });
+  const [typed, setTyped] = useState("");
+  const deleting = useAction("deleteNodes");
+  const remove = async (): Promise<void> => {
+    if (doomed === undefined) return;
+    const done = await deleting.run({ path, fingerprint: doomed.fingerprint });
+    if (done === undefined) {
+      reload();
+      return;
+    }
+    announce(`Deleted ${countOf(done.deleted, "node")}`);
+    navigate(hrefOf("tree", parentOf(path)));
+  };
+  const { nodes = 0, ephemerals = 0 } = doomed ?? {};
+  // Not the name: it may have characters that nobody can type. And the number must be read.
+  const isConfirmed = nodes === 1 || typed.replace(/\D/gu, "") === String(nodes);
+  const reasons = [
+    doomed === undefined && "The nodes are not counted",
+    !isConfirmed && "Type the number first",
+    deleting.isRunning && "Deleting",
+  ];
+  return (
+    <Dialog
+      title={
+        <>
+          Delete <Plain text={path} />
+        </>
+      }
+      onClose={onClose}
+      onSubmit={() => void remove()}
+      actions={
+        <Button look="danger" blockedBy={reasons.find((reason) => reason !== false)}>
+          Delete {doomed && countOf(nodes, "node")}
+        </Button>
+      }
+    >
+      {doomed === undefined && failure === undefined && <p>Counting…</p>}
+      {doomed && <p>This deletes {countOf(nodes, "node")}. Only a backup can bring data back.</p>}
+      {ephemerals > 0 && (
+        <p class="note warn">
+          Ephemeral nodes: {formatCount(ephemerals)}. Their clients may hold locks through them, and
+          may not notice the loss.
+        </p>
+      )}
+      {nodes > 1 && (
+        <label class="field">
+          Type the number of nodes to go on
+          <input inputMode="numeric" onInput={(event) => setTyped(event.currentTarget.value)} />
+        </label>
+      )}
+      <Problem of={deleting.failure ?? failure} />
+    </Dialog>
+  );
+}

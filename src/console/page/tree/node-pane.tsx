@@ -1,0 +1,98 @@
+/** Shows the selected node while it changes. */
+import type { JSX } from "preact";
+import { useState } from "preact/hooks";
+import { formatBytes, formatCount } from "../../../base/index.ts";
+import type { NodeView } from "../../api/tree.ts";
+import { hrefOf } from "../kit/address.ts";
+import { Button } from "../kit/button.tsx";
+import { Plain, Problem, Time } from "../kit/text.tsx";
+import { useCall } from "../kit/use-call.ts";
+import { AclSection } from "./acl-section.tsx";
+import { CreateDialog } from "./create-dialog.tsx";
+import { DeleteDialog } from "./delete-dialog.tsx";
+import { ancestorsOf, nameOf } from "./node-path.ts";
+import { ValueSection } from "./value-section.tsx";
+
+export function NodePane({ path }: { readonly path: string }): JSX.Element {
+  const { result: node, failure, reload } = useCall("followNode", { path });
+  return (
+    <>
+      <div class="row">
+        <h2 class="grow mono trail">
+          {ancestorsOf(path).map((above) => (
+            <>
+              <a href={hrefOf("tree", above)} aria-label={above === "/" ? "Root" : undefined}>
+                <Plain text={nameOf(above)} />
+              </a>
+              {above !== "/" && "/"}
+            </>
+          ))}
+          <Plain text={nameOf(path)} />
+        </h2>
+        {node !== undefined && (
+          <span class={failure ? "badge warn" : "badge good"}>{failure ? "not live" : "live"}</span>
+        )}
+      </div>
+      <Problem of={failure} />
+      {node === null && <p class="note">This node does not exist. It appears here when it does.</p>}
+      {node && <NodeActions node={node} />}
+      {node !== undefined && <ValueSection path={path} node={node} onSaved={reload} />}
+      {node && <AclSection node={node} onSaved={reload} />}
+      {node && <StatSection node={node} />}
+    </>
+  );
+}
+
+function NodeActions({ node: { path, owner } }: { readonly node: NodeView }): JSX.Element {
+  const [dialog, setDialog] = useState<"create" | "delete" | null>(null);
+  const close = (): void => setDialog(null);
+  const noChildren = owner === null ? null : "An ephemeral node cannot have children";
+  const stays = path === "/" ? "The root cannot be deleted" : null;
+  return (
+    <div class="row">
+      <Button needs="edit" blockedBy={noChildren} onClick={() => setDialog("create")}>
+        New child…
+      </Button>
+      <Button needs="edit" look="danger" blockedBy={stays} onClick={() => setDialog("delete")}>
+        Delete…
+      </Button>
+      {dialog === "create" && <CreateDialog parent={path} onClose={close} />}
+      {dialog === "delete" && <DeleteDialog path={path} onClose={close} />}
+    </div>
+  );
+}
+
+function StatSection({ node }: { readonly node: NodeView }): JSX.Element {
+  const moment = (ms: number, zxid: string) => (
+    <dd>
+      {ms === 0 ? "with the ensemble" : <Time ms={ms} />} <code class="weak">{zxid}</code>
+    </dd>
+  );
+  return (
+    <section class="stack part" aria-label="Stat">
+      <h3>Stat</h3>
+      <dl class="facts">
+        {node.owner !== null && (
+          <>
+            <dt>Ephemeral of</dt>
+            <dd class="mono">
+              <a href={hrefOf("clients", "/", { filter: node.owner })}>{node.owner}</a>
+            </dd>
+          </>
+        )}
+        <dt>Size</dt>
+        <dd>{formatBytes(node.bytes)}</dd>
+        <dt>Children</dt>
+        <dd>{formatCount(node.children)}</dd>
+        <dt>Versions</dt>
+        <dd>
+          value {node.version}, children {node.childVersion}, ACL {node.aclVersion}
+        </dd>
+        <dt>Changed</dt>
+        {moment(node.changedMs, node.changed)}
+        <dt>Created</dt>
+        {moment(node.createdMs, node.created)}
+      </dl>
+    </section>
+  );
+}

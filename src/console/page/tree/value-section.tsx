@@ -1,0 +1,144 @@
+/** Shows a node's value, and edits it on the basis of the version that was read. */
+import type { JSX } from "preact";
+import { useLayoutEffect, useRef } from "preact/hooks";
+import type { NodeView, Value } from "../../api/tree.ts";
+import { Button } from "../kit/button.tsx";
+import { useSession } from "../kit/session.ts";
+import { Grey, Plain, Problem, announce, isUnknown } from "../kit/text.tsx";
+import { useAction } from "../kit/use-action.ts";
+import { useShortcut } from "../kit/use-shortcut.ts";
+import { useDraft } from "./drafts.ts";
+import type { Draft } from "./drafts.ts";
+
+/** A browser needs seconds to lay out more. The editor has the whole value. */
+const SHOWN_LENGTH_MAX = 50_000;
+
+const ENCODINGS = { text: "", crlf: " · lines end with CR LF", base64: " · binary, as Base64" };
+
+interface Props {
+  readonly path: string;
+  /** Null if it does not exist. A draft stays even then. */
+  readonly node: NodeView | null;
+  readonly onSaved: () => void;
+}
+
+export function ValueSection({ path, node, onSaved }: Props): JSX.Element | null {
+  const [draft, setDraft] = useDraft(path);
+  const section = useRef<HTMLElement | null>(null);
+  const read = readOf(node);
+  const mayEdit = useSession().lacks.edit === undefined;
+  const edit = (): void => {
+    if (mayEdit && read !== null && draft === undefined) setDraft({ value: read.value, read });
+  };
+  useShortcut("e", edit);
+  const end = (): void => {
+    setDraft(undefined);
+    section.current?.focus();
+  };
+  if (node === null && draft === undefined) return null;
+  const shown = draft?.read ?? read;
+  return (
+    <section ref={section} class="stack part" aria-label="Value" tabIndex={-1}>
+      <div class="row">
+        <h3>Value</h3>
+        <span class="weak grow">
+          {shown && `version ${shown.version}${ENCODINGS[shown.value.encoding]}`}
+        </span>
+        {draft === undefined && (
+          <Button needs="edit" blockedBy={read ? null : "The value cannot be read"} onClick={edit}>
+            Edit value
+          </Button>
+        )}
+      </div>
+      {draft && <Editor {...{ path, draft, setDraft, onSaved }} present={read} onEnd={end} />}
+      {!draft && node && (isUnknown(node.value) ? <Grey value={node.value} /> : show(node.value))}
+    </section>
+  );
+}
+
+interface EditorProps extends Omit<Props, "node"> {
+  readonly draft: Draft;
+  readonly setDraft: (draft: Draft) => void;
+  readonly present: Draft["read"] | null;
+  readonly onEnd: () => void;
+}
+
+function Editor({ path, draft, setDraft, present, onSaved, onEnd }: EditorProps): JSX.Element {
+  const { value, read } = draft;
+  const saving = useAction("setValue");
+  const field = useRef<HTMLTextAreaElement | null>(null);
+  useLayoutEffect(() => {
+    // An untouched draft is a new one. The focus stays in the tree when the user passes an old one.
+    if (value === read.value) field.current?.focus();
+  }, []);
+  const save = async (): Promise<void> => {
+    if (saving.isRunning) return;
+    const saved = await saving.run({ path, created: read.created, version: read.version, value });
+    if (saved === undefined) return;
+    announce(`Saved as version ${saved.version}`);
+    onSaved();
+    onEnd();
+  };
+  const isStale = present?.created !== read.created || present.version !== read.version;
+  const rebase = (newer: Draft["read"]): void => {
+    saving.stop();
+    setDraft({ value, read: newer });
+  };
+  const mistake = jsonMistake(read.value.content) === null ? jsonMistake(value.content) : null;
+  return (
+    <>
+      <textarea
+        ref={field}
+        aria-label="New value"
+        rows={10}
+        spellcheck={false}
+        value={value.content}
+        onInput={({ currentTarget }) => {
+          setDraft({ read, value: { ...value, content: currentTarget.value } });
+        }}
+        onKeyDown={(event) => {
+          if (event.key === "Enter" && (event.ctrlKey || event.metaKey)) void save();
+        }}
+      />
+      {mistake !== null && <p class="note warn">The value was JSON, and this is not: {mistake}</p>}
+      <Problem of={saving.failure} />
+      {isStale && present !== null && !saving.isRunning && (
+        <div class="note warn stack">
+          <p role="status">Somebody has saved another value meanwhile:</p>
+          {show(present.value)}
+          <Button onClick={() => rebase(present)}>Base my text on version {present.version}</Button>
+        </div>
+      )}
+      <div class="row">
+        <Button look="primary" onClick={() => void save()}>
+          Save if still version {read.version}
+        </Button>
+        <Button onClick={onEnd}>Discard</Button>
+      </div>
+    </>
+  );
+}
+
+function show({ content }: Value): JSX.Element {
+  if (content === "") return <p class="unknown">Empty</p>;
+  return (
+    <pre class="value" tabIndex={0}>
+      <Plain text={content.slice(0, SHOWN_LENGTH_MAX)} />
+      {content.length > SHOWN_LENGTH_MAX && <p class="unknown">… An export has the rest.</p>}
+    </pre>
+  );
+}
+
+function readOf(node: NodeView | null): Draft["read"] | null {
+  if (node === null || isUnknown(node.value)) return null;
+  return { value: node.value, created: node.created, version: node.version };
+}
+
+/** Returns why a text is no JSON object or array; null if it is one. */
+function jsonMistake(text: string): string | null {
+  try {
+    return typeof JSON.parse(text) === "object" ? null : "expected an object or an array";
+  } catch (error) {
+    return error instanceof Error ? error.message : "";
+  }
+}

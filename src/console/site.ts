@@ -1,0 +1,129 @@
+/**
+ * One ensemble as the console sees it. It holds a session only while somebody looks, so an unused
+ * console costs the ensemble nothing.
+ */
+import { randomBytes } from "node:crypto";
+import type { Clock } from "../base/index.ts";
+import { ZkError } from "../client/index.ts";
+import type { EnsembleClient } from "../client/index.ts";
+import type { Target } from "../survey/index.ts";
+import { ConsoleError } from "./console-error.ts";
+
+export interface SiteOptions {
+  /** The name for people. */
+  readonly name: string;
+  readonly target: Target;
+  /** Opens a session that is not renewed. */
+  readonly connect: () => Promise<EnsembleClient>;
+  readonly clock: Clock;
+}
+
+/** How long the session and the parts stay after the last call. */
+const IDLE_MS = 60_000;
+/** An ordinary election is over within this time. */
+const RECONNECT_MS = 2000;
+
+export class Site {
+  readonly options: SiteOptions;
+  readonly #parts = new Map<unknown, unknown>();
+  #reader: Promise<EnsembleClient> | undefined;
+  #calls = 0;
+  #idleTimer: NodeJS.Timeout | undefined;
+
+  constructor(options: SiteOptions) {
+    this.options = options;
+  }
+
+  /** Returns the session that all users share for reads. Ask again for each round of reads. */
+  async reader(): Promise<EnsembleClient> {
+    const opening = (this.#reader ??= this.options.connect());
+    const forget = (): void => {
+      if (this.#reader === opening) this.#reader = undefined;
+    };
+    opening.catch(forget);
+    const client = await opening;
+    if (await isUsable(client)) return client;
+    forget();
+    return this.reader();
+  }
+
+  /**
+   * Makes a change in a session of its own. The session has a `digest` identity with the user's
+   * name, which the servers' audit log shows, also ZooKeeper's. Nobody knows its password, so no
+   * ACL grants it anything. Later reads see the change.
+   */
+  async changeAs<Result>(
+    user: string,
+    change: (client: EnsembleClient) => Promise<Result>,
+  ): Promise<Result> {
+    const client = await this.#connectAs(user);
+    try {
+      return await change(client);
+    } finally {
+      const synced = this.#reader?.then((reader) => {
+        return reader.sync("/", { signal: AbortSignal.timeout(1000) });
+      });
+      await Promise.allSettled([client.close(), synced]);
+    }
+  }
+
+  /** Returns state that the calls of one page share. It is dropped when nobody looks. */
+  part<Part>(create: new (site: Site) => Part): Part {
+    if (!this.#parts.has(create)) this.#parts.set(create, new create(this));
+    return this.#parts.get(create) as Part;
+  }
+
+  /** Keeps the session and the parts while `work` runs. */
+  async during(work: () => Promise<void>): Promise<void> {
+    this.#calls += 1;
+    clearTimeout(this.#idleTimer);
+    try {
+      await work();
+    } finally {
+      this.#calls -= 1;
+      if (this.#calls === 0) this.#idleTimer = setTimeout(() => void this.rest(), IDLE_MS).unref();
+    }
+  }
+
+  /** Closes the session, and drops the parts. The next call begins again. */
+  async rest(): Promise<void> {
+    const reader = this.#reader;
+    this.#reader = undefined;
+    this.#parts.clear();
+    await reader?.then(
+      (client) => client.close(),
+      () => undefined,
+    );
+  }
+
+  async #connectAs(user: string): Promise<EnsembleClient> {
+    const client = await this.options.connect();
+    try {
+      await client.addAuth("digest", `${auditName(user)}:${randomBytes(16).toString("hex")}`);
+      return client;
+    } catch (error) {
+      await client.close();
+      // The servers have the scheme turned off. The console's own log still has the name.
+      if (error instanceof ZkError && error.code === "authFailed") return this.options.connect();
+      throw error;
+    }
+  }
+}
+
+/** Returns false if the session has ended. @throws ConsoleError if it finds no server in time. */
+async function isUsable(client: EnsembleClient): Promise<boolean> {
+  if (client.state === "connected") return true;
+  try {
+    for await (const state of client.states({ signal: AbortSignal.timeout(RECONNECT_MS) })) {
+      if (state === "connected" || client.hasEnded) break;
+    }
+  } catch (cause) {
+    throw new ConsoleError("notServing", "No server serves at the moment", { cause });
+  }
+  return !client.hasEnded;
+}
+
+/** A colon would end the name, and a comma separates names in the audit log. */
+export function auditName(user: string): string {
+  return `console/${user.replace(/[:,%\s]/gu, encodeURIComponent)}`;
+}

@@ -1,0 +1,63 @@
+/** Follows one node with its value and its ACL. */
+import { ZkError } from "../../client/index.ts";
+import type { Acl, AclAndStat, Stat } from "../../client/index.ts";
+import { formatHex, permLetters } from "../../wire/index.ts";
+import type { AclEntry, NodeView } from "../api/tree.ts";
+import { ConsoleError } from "../console-error.ts";
+import type { Context } from "../handler.ts";
+import { Follower, unlessDenied } from "./follower.ts";
+import { toValue } from "./node-value.ts";
+
+const AGE_MS_MAX = 1000;
+const CLOSED = { unknown: "The node's ACL does not let the console read it" };
+
+export function followNode(
+  { path }: { readonly path: string },
+  context: Context,
+): AsyncIterable<NodeView | null> {
+  const { lacks } = context.caller;
+  let access: AclAndStat | ZkError | undefined;
+  let accessKey = "";
+  return Follower.follow(context, async (follower, client) => {
+    const stat = await follower.stat(path, AGE_MS_MAX);
+    if (stat === null) return null;
+    if (stat instanceof ZkError) throw new ConsoleError("notAllowed", CLOSED.unknown);
+    const key = `${stat.czxid}/${stat.aversion}`;
+    if (access === undefined || key !== accessKey) access = await unlessDenied(client.getAcl(path));
+    accessKey = key;
+    const acl = access instanceof ZkError ? CLOSED : describeAcl(access.acl, lacks.edit);
+    const aclVersion = access instanceof ZkError ? stat.aversion : access.stat.aversion;
+    const shown = { path, acl, aclVersion };
+    if (lacks.read !== undefined) {
+      return { ...shown, ...describeStat(stat), value: { unknown: lacks.read } };
+    }
+    const data = await follower.data(path, stat);
+    if (!(data instanceof ZkError)) {
+      return { ...shown, ...describeStat(data.stat), value: toValue(data.bytes) };
+    }
+    return data.code === "noNode" ? null : { ...shown, ...describeStat(stat), value: CLOSED };
+  });
+}
+
+function describeStat(stat: Stat): Omit<NodeView, "path" | "value" | "acl" | "aclVersion"> {
+  return {
+    created: formatHex(stat.czxid),
+    createdMs: stat.ctimeMs,
+    changed: formatHex(stat.mzxid),
+    changedMs: stat.mtimeMs,
+    version: stat.version,
+    childVersion: stat.cversion,
+    bytes: stat.dataLength,
+    children: stat.numChildren,
+    owner: stat.ephemeralOwner === 0n ? null : formatHex(stat.ephemeralOwner),
+  };
+}
+
+/** Only an editor gets the hashes of passwords. The others see `user:x`, as from a server. */
+function describeAcl(acl: readonly Acl[], lacksEdit: string | undefined): AclEntry[] {
+  return acl.map(({ perms, id: { scheme, id } }) => ({
+    scheme,
+    id: scheme === "digest" && lacksEdit !== undefined ? id.replace(/:.*/su, ":x") : id,
+    perms: permLetters.map(([letter, bit]) => ((perms & bit) === 0 ? "" : letter)).join(""),
+  }));
+}

@@ -1,0 +1,72 @@
+/**
+ * Keeps the sorted children of open nodes, for all users. The protocol only has whole listings, so
+ * the console cuts them into pages itself. That works with any server, and under its ACLs.
+ */
+import type { EnsembleClient, Stat } from "../../client/index.ts";
+import type { Site } from "../site.ts";
+
+/** About 200 MB. The listings that were used longest ago make room. */
+const NAMES_MAX = 3_000_000;
+/** A listing is read again only after so many times as long as it took. */
+const PAUSE_FACTOR = 20;
+/** A longer listing is shown as it was, while the new one is being read. */
+const AWAITED_NAMES_MAX = 10_000;
+
+interface Listing {
+  readonly names: readonly string[];
+  readonly pzxid: bigint;
+  readonly nextReadMs: number;
+}
+
+export class Listings {
+  readonly #site: Site;
+  /** The one that was used last comes last. */
+  readonly #known = new Map<string, Listing>();
+  readonly #reading = new Map<string, Promise<Listing>>();
+
+  constructor(site: Site) {
+    this.#site = site;
+  }
+
+  /** @param stat - a recent stat of the node, which tells whether its children have changed. */
+  async get(client: EnsembleClient, path: string, stat: Stat): Promise<readonly string[]> {
+    if (stat.numChildren === 0) return [];
+    const known = this.#known.get(path);
+    if (known === undefined) return (await this.#read(client, path)).names;
+    this.#known.delete(path);
+    this.#known.set(path, known);
+    if (known.pzxid >= stat.pzxid || this.#nowMs() < known.nextReadMs) return known.names;
+    const reading = this.#read(client, path);
+    return stat.numChildren > AWAITED_NAMES_MAX ? known.names : (await reading).names;
+  }
+
+  #read(client: EnsembleClient, path: string): Promise<Listing> {
+    const running = this.#reading.get(path);
+    if (running !== undefined) return running;
+    const reading = this.#list(client, path).finally(() => this.#reading.delete(path));
+    reading.catch(() => this.#known.delete(path));
+    this.#reading.set(path, reading);
+    return reading;
+  }
+
+  async #list(client: EnsembleClient, path: string): Promise<Listing> {
+    const startMs = this.#nowMs();
+    const { children, stat } = await client.getChildren(path);
+    const names = children.toSorted();
+    const pauseMs = names.length > AWAITED_NAMES_MAX ? (this.#nowMs() - startMs) * PAUSE_FACTOR : 0;
+    const listing = { names, pzxid: stat.pzxid, nextReadMs: this.#nowMs() + pauseMs };
+    this.#known.delete(path);
+    let total = [...this.#known.values()].reduce((sum, each) => sum + each.names.length, 0);
+    for (const [oldPath, old] of this.#known) {
+      if (total + names.length <= NAMES_MAX) break;
+      this.#known.delete(oldPath);
+      total -= old.names.length;
+    }
+    this.#known.set(path, listing);
+    return listing;
+  }
+
+  #nowMs(): number {
+    return this.#site.options.clock.monotonicMs();
+  }
+}

@@ -1,0 +1,99 @@
+/** `ensemble console` as a process that several tests share, and its calls without a browser. */
+import { execFileSync, spawn } from "node:child_process";
+import type { ChildProcess } from "node:child_process";
+import { once } from "node:events";
+import { createInterface } from "node:readline";
+import type { InputOf, Line } from "../../../../src/console/api/call.ts";
+import type { AllCalls, CallName } from "../../../../src/console/api/calls.ts";
+import { ENTRY_POINT } from "../../../support/entry-point.ts";
+import { logWatch } from "../../../support/secrets/log-watch.ts";
+
+type Result<Name extends CallName> = AllCalls[Name]["result"];
+
+let isBuilt = process.env["ENSEMBLE_TEST_BUILT"] !== undefined;
+
+/** The sources need a page that is built from the same sources. */
+export function buildPageOnce(): void {
+  if (!isBuilt) execFileSync(process.execPath, [".ci/bundle-page.ts"]);
+  isBuilt = true;
+}
+
+/** A console at the address that it has printed. */
+export class ConsoleAddress {
+  readonly origin: string;
+  readonly token: string;
+
+  constructor(printed: string) {
+    const url = new URL(printed);
+    this.origin = url.origin;
+    this.token = url.hash.replace("#token=", "");
+  }
+
+  /** Yields the results of a call, and throws its failure with `code` and `status`. */
+  async *stream<Name extends CallName>(
+    name: Name,
+    input: InputOf<AllCalls[Name]>,
+  ): AsyncGenerator<Result<Name>> {
+    const response = await fetch(`${this.origin}/api/${name}`, {
+      method: "POST",
+      headers: { authorization: `Bearer ${this.token}`, "content-type": "application/json" },
+      body: JSON.stringify(input),
+    });
+    let rest = "";
+    for await (const text of response.body?.pipeThrough(new TextDecoderStream()) ?? []) {
+      const lines = (rest + text).split("\n");
+      rest = lines.pop() ?? "";
+      for (const line of lines.filter(Boolean).map((it) => JSON.parse(it) as Line<Result<Name>>)) {
+        if ("result" in line) yield line.result;
+        else throw Object.assign(new Error(), line.failure, { status: response.status });
+      }
+    }
+  }
+
+  /** Returns the first result of a call, and ends it. */
+  async first<Name extends CallName>(name: Name, input: InputOf<AllCalls[Name]>) {
+    for await (const result of this.stream(name, input)) return result;
+    throw new Error(`${name} has no result`);
+  }
+
+  /** Returns the last result of a call that ends by itself. */
+  async call<Name extends CallName>(name: Name, input: InputOf<AllCalls[Name]>) {
+    const results: Result<Name>[] = [];
+    for await (const result of this.stream(name, input)) results.push(result);
+    if (results.length === 0) throw new Error(`${name} has no result`);
+    return results[results.length - 1]!;
+  }
+}
+
+export class ConsoleProcess extends ConsoleAddress {
+  readonly child: ChildProcess;
+  readonly #errors: string[];
+
+  private constructor(printed: string, child: ChildProcess, errors: string[]) {
+    super(printed);
+    this.child = child;
+    this.#errors = errors;
+  }
+
+  /** Starts a console for the user `ada` on any free port. The test must stop it. */
+  static async start(servers: string, ...flags: string[]): Promise<ConsoleProcess> {
+    buildPageOnce();
+    const words = ["console", "-s", servers, "-t", "20000", "--port", "0", "--user", "ada"];
+    const child = spawn(process.execPath, [ENTRY_POINT, ...words, ...flags]);
+    const errors: string[] = [];
+    child.stderr.on("data", (chunk: Buffer) => errors.push(chunk.toString()));
+    for await (const line of createInterface(child.stdout)) {
+      return new ConsoleProcess(line.replace("Console: ", ""), child, errors);
+    }
+    throw new Error(`The console has ended: ${errors.join("")}`);
+  }
+
+  get log(): string {
+    return this.#errors.join("");
+  }
+
+  async stop(): Promise<void> {
+    if (this.child.kill()) await once(this.child, "close");
+    logWatch?.addText("ensemble console", this.log);
+  }
+}

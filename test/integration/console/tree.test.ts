@@ -1,0 +1,247 @@
+/** The page Tree in Chromium, on a real server. */
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import type { Page } from "playwright-core";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { Perms, joinPath } from "../../../src/client/index.ts";
+import type { EnsembleClient } from "../../../src/client/index.ts";
+import { connect } from "../../support/strict-client.ts";
+import { TestEnsemble } from "../support/test-ensemble.ts";
+import {
+  PHONE,
+  describeInBrowser,
+  expectAccessible,
+  expectText,
+  openPage,
+  takePicture,
+} from "./support/browser.ts";
+import { ConsoleProcess } from "./support/console-process.ts";
+
+const button = (page: Page, name: string | RegExp) => page.getByRole("button", { name });
+const selectedRow = (page: Page) => page.getByRole("treeitem", { selected: true });
+const value = (page: Page) => page.getByRole("region", { name: "Value" });
+
+describeInBrowser("the tree", () => {
+  let ensemble: TestEnsemble;
+  let client: EnsembleClient;
+  let site: ConsoleProcess;
+  const put = (path: string, data: string | Buffer = "") => {
+    return client.create(path, data, { parents: "persistent" });
+  };
+  const read = async (path: string) => (await client.getData(path)).data?.toString();
+
+  beforeAll(async () => {
+    ensemble = await TestEnsemble.start(1, { "audit.enable": true, tickTime: 2000 });
+    client = await connect(ensemble.connectString());
+    site = await ConsoleProcess.start(ensemble.connectString());
+    await put("/kafka/brokers/ids");
+    for (const id of [1, 2, 3]) {
+      const broker = JSON.stringify({ host: `10.0.3.1${id}`, port: 9092, rack: `zone-${id}` });
+      await client.create(`/kafka/brokers/ids/${id}`, broker, { mode: "ephemeral" });
+    }
+    for (const topic of ["orders", "payments"]) await put(`/kafka/brokers/topics/${topic}`, "{}");
+    await put("/kafka/controller", '{"brokerid":2}');
+    await put("/shop/config/limits", '{"ordersPerMinute":600}');
+  });
+
+  afterAll(async () => {
+    await Promise.all([site.stop(), client.close()]);
+    await ensemble.dispose();
+  });
+
+  test("a link leads to a node, whose value, children and deletion show by themselves", async () => {
+    const page = await openPage(site, "/tree/kafka/brokers/ids/1");
+    await expectText(value(page), "10.0.3.11");
+    await expectText(selectedRow(page), /^1\s+ephemeral/u);
+    await expectAccessible(page);
+    await takePicture(page, "tree");
+    await page.getByRole("treeitem", { name: "controller" }).click();
+    expect(page.url()).toBe(`${site.origin}/tree/kafka/controller`);
+    for (const id of [3, 1]) {
+      await client.setData("/kafka/controller", `{"brokerid":${id}}`);
+      await expectText(value(page), `"brokerid":${id}`);
+      await expectText(selectedRow(page), `"brokerid":${id}`);
+    }
+    await put("/kafka/admin");
+    await page.getByRole("treeitem", { name: "admin" }).click();
+    await client.delete("/kafka/admin");
+    await expectText(page.getByRole("region", { name: "Node" }), "does not exist");
+    await page.goBack();
+    await expectText(value(page), "brokerid");
+  });
+
+  test("of two editors of one version, the second keeps the text and decides", async () => {
+    const path = await put("/shop/config/mode", '{"mode":"old"}');
+    const [first, second] = [
+      await openPage(site, `/tree${path}`),
+      await openPage(site, `/tree${path}`),
+    ];
+    for (const [page, mode] of [
+      [first, "first"],
+      [second, "second"],
+    ] as const) {
+      await button(page, "Edit value").click();
+      await page.getByLabel("New value").fill(`{"mode":"${mode}"`);
+      await expectText(value(page), "The value was JSON, and this is not");
+      await page.getByLabel("New value").fill(`{"mode":"${mode}"}`);
+    }
+    await button(first, "Save if still version 0").click();
+    await expectText(value(second), /meanwhile:\s+\{"mode":"first"\}/u);
+    await button(second, "Save if still version 0").click();
+    await expectText(
+      second.getByRole("alert"),
+      `Nothing was saved: somebody has changed '${path}'`,
+    );
+    expect(await read(path)).toBe('{"mode":"first"}');
+    await expectAccessible(second);
+    await second.emulateMedia({ colorScheme: "dark" });
+    await takePicture(second, "two-editors");
+    // The text also survives a look at another node.
+    await second.getByRole("treeitem", { name: "limits" }).click();
+    await second.goBack();
+    await button(second, "Base my text on version 1").click();
+    await button(second, "Save if still version 1").click();
+    await expectText(value(first), /version 2.*"second"/su);
+
+    const audit = join(ensemble.member(1).dataFolder, "zookeeper_audit.log");
+    const record = `user=127.0.0.1,console/ada\tip=127.0.0.1\toperation=setData\tznode=${path}\t`;
+    await expect.poll(() => readFileSync(audit, "utf8")).toContain(`${record}result=success`);
+    expect(readFileSync(audit, "utf8")).toContain(`${record}result=failure`);
+    expect(site.log).toMatch(/Change made.*setValue.*ada/u);
+    expect(site.log).not.toContain("second");
+  });
+
+  test("keys alone move through the tree, edit, and search", async () => {
+    const page = await openPage(site, "/tree/shop");
+    await expectText(selectedRow(page), "shop");
+    await page.getByRole("tree").focus();
+    const steps = [
+      ["ArrowRight", "shop", true],
+      ["ArrowDown", "config", false],
+      ["ArrowRight", "config", true],
+      ["ArrowRight", "limits", undefined],
+    ] as const;
+    for (const [key, name, expanded] of steps) {
+      await page.keyboard.press(key);
+      const state = { selected: true, ...(expanded !== undefined && { expanded }) };
+      await page.getByRole("treeitem", { name, ...state }).waitFor();
+    }
+    await expectText(value(page), "600");
+    await page.keyboard.press("e");
+    await page.getByLabel("New value").waitFor();
+    await page.keyboard.press("Control+a");
+    await page.keyboard.type("needle/e?");
+    await page.keyboard.press("Control+Enter");
+    await page.getByLabel("New value").waitFor({ state: "detached" });
+    expect(await read("/shop/config/limits")).toBe("needle/e?");
+    await page.keyboard.press("?");
+    await expectText(page.getByRole("dialog"), "Search or filter");
+    await expectAccessible(page);
+    await page.keyboard.press("Escape");
+    await page.getByRole("dialog").waitFor({ state: "detached" });
+    await page.keyboard.press("/");
+    await page.keyboard.type("NEEDLE\n");
+    const results = page.getByRole("region", { name: "Results" });
+    await expectText(results, /^0 matches in \d+ nodes\./u);
+    await page.getByLabel("Also in values").press("Space");
+    await page.getByRole("searchbox").press("Enter");
+    await expectText(results, /^1 match in .*\/shop\/config\/limits\s+needle/su);
+  });
+
+  test("a node is created with its parent's ACL, gets another, and is deleted", async () => {
+    const acl = [{ perms: Perms.all, id: { scheme: "ip", id: "127.0.0.1" } }];
+    await client.create("/team", "", { acl });
+    const page = await openPage(site, "/tree/team");
+    await button(page, "New child…").click();
+    await page.getByRole("dialog").getByLabel("Name").fill("a/../b");
+    await button(page, "Create").click();
+    await expectText(page.getByRole("alert"), "Expected a valid path");
+    await page.getByRole("dialog").getByLabel("Name").fill("a");
+    await button(page, "Create").click();
+    await expectText(page.getByRole("region", { name: "ACL" }), "ip:127.0.0.1");
+    await expectText(selectedRow(page), /^a/u);
+
+    await button(page, "Edit ACL…").click();
+    await button(page, "Add an entry").click();
+    await page.getByRole("group", { name: "Entry 2" }).getByLabel("Identity").fill("kafka");
+    await expectAccessible(page);
+    await button(page, "Save if still version 0").click();
+    await page.getByRole("dialog").waitFor({ state: "detached" });
+    const added = { perms: Perms.read, id: { scheme: "sasl", id: "kafka" } };
+    expect((await client.getAcl("/team/a")).acl).toEqual([...acl, added]);
+
+    await page.getByRole("link", { name: "team" }).click();
+    await button(page, "Delete…").click();
+    await page.getByLabel("Type the number").fill("2");
+    await put("/team/late");
+    await button(page, "Delete 2 nodes").click();
+    await expectText(page.getByRole("alert"), "Nothing was deleted");
+    expect(await client.countDescendants("/team")).toBe(2);
+    await page.getByLabel("Type the number").fill("3");
+    await button(page, "Delete 3 nodes").click();
+    await page.waitForURL(`${site.origin}/tree`);
+    expect(await client.exists("/team")).toBeNull();
+  });
+
+  test("hostile names and values stay text, and each name has an address", async () => {
+    const script = '<img src=x onerror="window.hacked=1"><script>window.hacked=1</script>';
+    const names = ['<img src=x onerror="window.hacked=1">', "a%2Fb", "%", "?q=1#token=x", "..."];
+    names.push("back\\slash", "__proto__", "javascript:hacked=1", " a  b ", "x".repeat(5000));
+    for (const name of [...names, "\u202egpj.exe"])
+      await put(joinPath("/odd", name), script + name);
+    const page = await openPage(site, "/tree/odd");
+    await page.getByRole("treeitem", { name: "odd" }).click();
+    for (const name of names) {
+      await page.getByRole("tree").getByText(name, { exact: true }).click();
+      await page.waitForURL(`${site.origin}/tree/odd/${encodeURIComponent(name)}`);
+      if (name.length < 10) await page.reload();
+      await expect.poll(() => value(page).locator("pre").textContent()).toBe(script + name);
+    }
+    await expectText(page.getByRole("tree"), "\\u{202e}gpj.exe");
+    await page.getByRole("searchbox").fill("<img");
+    await button(page, "Search").click();
+    await expectText(page.getByRole("region", { name: "Results" }), `/odd/${names[0]!}`);
+    expect(await page.locator("main img, main script").count()).toBe(0);
+    expect(await page.evaluate("window.hacked")).toBeUndefined();
+    await expectAccessible(page);
+  });
+
+  test("100,000 children take few elements, and each of them can be reached", async () => {
+    const nameOf = (index: number) => `n${String(index).padStart(6, "0")}`;
+    await put("/many");
+    for (let from = 0; from < 100_000; from += 5000) {
+      const paths = Array.from({ length: 5000 }, (_, at) => `/many/${nameOf(from + at)}`);
+      await client.multi(paths.map((path) => ({ type: "create", path })));
+    }
+    const page = await openPage(site, `/tree/many/${nameOf(54_321)}`);
+    await expectText(selectedRow(page), nameOf(54_321));
+    expect(await selectedRow(page).getAttribute("aria-posinset")).toBe("54322");
+    expect(await selectedRow(page).getAttribute("aria-setsize")).toBe("100000");
+    expect((await selectedRow(page).boundingBox())?.y).toBeLessThan(700);
+    expect(await page.getByRole("treeitem").count()).toBeLessThan(100);
+    await page.getByRole("tree").press("End");
+    await expectText(selectedRow(page), "zookeeper");
+    await expectText(page.getByRole("tree"), nameOf(99_999));
+    await page.getByRole("tree").evaluate((tree: { scrollTo(x: number, y: number): void }) => {
+      tree.scrollTo(0, 20_000 * 30);
+    });
+    await expectText(page.getByRole("tree"), nameOf(20_000));
+    await client.delete(`/many/${nameOf(20_000)}`);
+    await expectText(page.getByRole("tree"), /n020000\s+deleted|n019999\s+n020001/u);
+  });
+
+  test("at 390 px the tree and the node are two pages", async () => {
+    const page = await openPage(site, "/tree", PHONE);
+    await page.getByRole("treeitem", { name: "kafka" }).waitFor();
+    expect(await page.getByRole("region", { name: "Node" }).isVisible()).toBe(false);
+    await expectAccessible(page);
+    await page.getByRole("treeitem", { name: "kafka" }).locator(".twist").tap();
+    await page.getByRole("treeitem", { name: "controller" }).tap();
+    await expectText(value(page), "brokerid");
+    expect(await page.getByRole("tree").isVisible()).toBe(false);
+    await expectAccessible(page);
+    await takePicture(page, "phone");
+    await button(page, "‹ Tree").tap();
+    await expectText(selectedRow(page), "controller");
+  });
+});
