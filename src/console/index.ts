@@ -1,5 +1,7 @@
 /** Public API of `console/`: the web console's server. */
+export type { BaseView, DeletionView, Holdings, When } from "./api/backups.ts";
 export type { Caller } from "./api/session.ts";
+export type { Backups } from "./backups/backups.ts";
 export { createTokenGate } from "./gate.ts";
 export type { Gate } from "./gate.ts";
 export { startConsole } from "./http/console-server.ts";

@@ -7,6 +7,8 @@ import type { Clock } from "../base/index.ts";
 import { ZkError } from "../client/index.ts";
 import type { EnsembleClient } from "../client/index.ts";
 import type { Target } from "../survey/index.ts";
+import type { Unknown } from "./api/call.ts";
+import type { Backups } from "./backups/backups.ts";
 import { ConsoleError } from "./console-error.ts";
 
 export interface SiteOptions {
@@ -16,6 +18,8 @@ export interface SiteOptions {
   /** Opens a session that is not renewed. */
   readonly connect: () => Promise<EnsembleClient>;
   readonly clock: Clock;
+  /** Or why there are none, and how to get some. @default the advice to name an archive */
+  readonly backups?: Backups | Unknown;
 }
 
 /** How long the session and the parts stay after the last call. */

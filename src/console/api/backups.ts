@@ -1,0 +1,57 @@
+/** The calls of the page Backups. */
+import * as v from "valibot";
+import type { Unknown } from "./call.ts";
+
+const zxid = v.pipe(
+  v.string(),
+  v.regex(/^0x[0-9a-f]{1,16}$/u, "Expected a zxid such as 0x1000002"),
+);
+
+/** A moment to restore: the newest one, a time, or right after or before a transaction. */
+const when = v.variant("kind", [
+  v.object({ kind: v.literal("latest") }),
+  v.object({
+    kind: v.literal("time"),
+    timeMs: v.pipe(v.number(), v.integer(), v.minValue(0), v.maxValue(8.64e15)),
+  }),
+  v.object({ kind: v.literal("zxid"), zxid }),
+  v.object({ kind: v.literal("before"), zxid }),
+]);
+export type When = v.InferInput<typeof when>;
+
+/** A copy of all data. */
+export interface BaseView {
+  readonly zxid: string;
+  readonly timeMs: number;
+  readonly nodeCount: number | null;
+  /** Compressed. */
+  readonly bytes: number | null;
+}
+
+export interface Holdings {
+  /** For people: a folder, a bucket or the name of a store. */
+  readonly place: string;
+  /** The name of the ensemble's archive there; null if it has none yet. */
+  readonly archive: string | null;
+  /** The times that can be restored, oldest first. There is a gap between two ranges. */
+  readonly ranges: readonly { readonly fromMs: number; readonly toMs: number }[];
+  /** Newest first. */
+  readonly bases: readonly BaseView[];
+  /** For how long the archive may have lacked something; 0 if it has everything. */
+  readonly behindMs: number | Unknown;
+  /** When the archive was last restored as a test; null if it never was. */
+  readonly verifiedMs: number | null | Unknown;
+  /** Sentences that the user must read before a restore, such as a doubt whose data this is. */
+  readonly warnings: readonly string[];
+}
+
+/** All that one session has deleted in one go. */
+export interface DeletionView {
+  /** The lowest node that is at or above all deleted nodes. */
+  readonly path: string;
+  readonly nodeCount: number;
+  readonly session: string;
+  /** The first transaction, and its time. */
+  readonly zxid: string;
+  readonly timeMs: number;
+}

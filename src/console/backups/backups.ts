@@ -1,0 +1,17 @@
+/** The backups of a site, wherever they are. An ability that is missing has the reason instead. */
+import type { Subtree } from "../../backup/index.ts";
+import type { DeletionView, Holdings, When } from "../api/backups.ts";
+import type { Unknown } from "../api/call.ts";
+
+export interface Backups {
+  /** Is called every few seconds while somebody looks. */
+  readonly describe: () => Promise<Holdings>;
+  /** Resolves when the backup is complete. */
+  readonly backUp: ((user: string) => Promise<void>) | Unknown;
+  /** Returns a node and all below it as they were. `path` is as the page shows it. */
+  readonly read: ((path: string, when: When, signal: AbortSignal) => Promise<Subtree>) | Unknown;
+  /** Returns the largest recent deletions, newest first. */
+  readonly findDeletions: ((signal: AbortSignal) => Promise<readonly DeletionView[]>) | Unknown;
+  /** A command or a manifest that replaces all data of the ensemble, for the page to show. */
+  readonly fullRestore: string;
+}
