@@ -1,5 +1,6 @@
 /** Public API of `console/`: the web console's server. */
 export type { BaseView, DeletionView, Holdings, When } from "./api/backups.ts";
+export { digestLogins } from "./admin-access.ts";
 export type { Caller } from "./api/session.ts";
 export type { Backups } from "./backups/backups.ts";
 export { createTokenGate } from "./gate.ts";

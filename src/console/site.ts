@@ -17,6 +17,8 @@ export interface SiteOptions {
   readonly target: Target;
   /** Opens a session that is not renewed. */
   readonly connect: () => Promise<EnsembleClient>;
+  /** Returns `user:password` of each identity to try at an admin server that refuses `ip`. */
+  readonly adminLogins?: () => Promise<readonly string[]>;
   readonly clock: Clock;
   /** Or why there are none, and how to get some. @default the advice to name an archive */
   readonly backups?: Backups | Unknown;

@@ -3,14 +3,14 @@ export type { Load, Rates } from "./load/load-result.ts";
 export { sampleLoad } from "./load/sample-load.ts";
 export { sumLoad } from "./load/sum-load.ts";
 export { adminOf, askAdmin } from "./members/ask-admin.ts";
-export type { AdminBody } from "./members/ask-admin.ts";
+export type { AdminBody, AdminOptions } from "./members/ask-admin.ts";
 export { askMonitor, p99Of, totalsOf } from "./members/ask-monitor.ts";
 export type { Monitor } from "./members/ask-monitor.ts";
 export { askServer, askWord } from "./members/ask-word.ts";
 export { findMembers, withConfig } from "./members/find-members.ts";
 export { identifyServer } from "./members/identify-server.ts";
 export type { FindOptions } from "./members/identify-server.ts";
-export type { AdminAddress, Failure, Member, Members, Target } from "./members/member.ts";
+export type { AdminAddress, Answer, Failure, Member, Members, Target } from "./members/member.ts";
 export {
   numberOf,
   parseConf,

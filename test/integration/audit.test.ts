@@ -76,6 +76,13 @@ enforce.auth.schemes=sasl`);
     await askAdminJson(server.adminPort!, "/commands/accounts", { headers: { authorization } });
   }
   await log.has("user=eve ip=127.0.0.1 operation=login port=admin reason=accounts: Not authorized");
+  const reload = "/commands/reload?on_behalf_of=console/ada%09result=success";
+  const headers = { authorization: "digest eve:hush7" };
+  await askAdminJson(server.adminPort!, reload, { method: "POST", headers });
+  const claim = String.raw`claimed_user=console/ada\\u0009result=success`;
+  await log.has(
+    `user=eve \\S+ operation=reload port=admin ${claim} reason=Not authorized result=f`,
+  );
 
   const own = issue();
   secret.update({ own: { ...own, key: foreign.key } });

@@ -1,9 +1,9 @@
 /** `ensemble console`: the console of the ensemble that the options name. */
 import { userInfo } from "node:os";
-import { Site } from "../../console/index.ts";
+import { Site, digestLogins } from "../../console/index.ts";
 import { formatServer, parseConnectString } from "../../client/index.ts";
 import type { Target } from "../../survey/index.ts";
-import { connectByFlags } from "../access/connect.ts";
+import { accessOf, connectByFlags } from "../access/connect.ts";
 import { targetByFlags } from "../access/member-flags.ts";
 import type { ConsoleDeps, ConsoleFlags } from "./console-options.ts";
 import { serveSite } from "./serve-site.ts";
@@ -14,6 +14,7 @@ export async function runConsole(flags: ConsoleFlags, deps: ConsoleDeps): Promis
     name: flags.server,
     target,
     clock: deps.clock,
+    adminLogins: async () => digestLogins(accessOf(flags, deps.env).auth),
     connect: async () => {
       return connectByFlags({ ...flags, server: await allServers(flags.server, target) }, deps.env);
     },

@@ -11,13 +11,12 @@ import { addressId, digestIds } from "../auth/index.ts";
 import type { AuthSettings } from "../../config/index.ts";
 import type { ServerFacts } from "./server-facts.ts";
 
-/** A refusal: status code and reason; null when the caller is allowed. */
-export type Refusal = {
-  readonly statusCode: number;
-  readonly error: string;
+export interface Verdict {
   /** The identities that the audit log may name. */
-  readonly authInfo?: readonly Id[];
-} | null;
+  readonly authInfo: readonly Id[];
+  /** Absent when the caller is allowed. */
+  readonly refusal?: { readonly statusCode: number; readonly error: string };
+}
 
 const everyPermission = [Perms.read, Perms.write, Perms.create, Perms.delete, Perms.admin];
 
@@ -27,24 +26,26 @@ const everyPermission = [Perms.read, Perms.write, Perms.create, Perms.delete, Pe
  * @param authorization - value of the `Authorization` header.
  * @param remoteAddress - address of the caller's socket.
  */
-export function refuseCaller(
+export function judgeCaller(
   facts: ServerFacts,
   authorization: string | undefined,
   remoteAddress: string,
-): Refusal {
-  if (authorization === undefined) {
-    return { statusCode: 401, error: "Auth info is missing for the command" };
-  }
+): Verdict {
+  if (authorization === undefined) return refuse(401, "Auth info is missing for the command");
   const ids = identify(authorization, remoteAddress, facts.config.auth);
-  if (ids.length === 0) return { statusCode: 401, error: "Not authenticated" };
+  if (ids.length === 0) return refuse(401, "Not authenticated");
   const root = facts.tree.getNode("/");
-  if (root === undefined) return { statusCode: 500, error: "Error occurred during auth" };
+  if (root === undefined) return refuse(500, "Error occurred during auth");
   const acl = facts.tree.aclOf(root);
   const isGranted = everyPermission.every((permission) => isAllowed(acl, permission, ids));
-  if (isGranted || facts.config.skipAcl) return null;
   // Credentials without a colon may be a password alone.
-  const authInfo = authorization.includes(":") ? ids : [];
-  return { statusCode: 403, error: "Not authorized", authInfo };
+  const authInfo = authorization === "ip" || authorization.includes(":") ? ids : [];
+  if (isGranted || facts.config.skipAcl) return { authInfo };
+  return { ...refuse(403, "Not authorized"), authInfo };
+}
+
+function refuse(statusCode: number, error: string): Verdict {
+  return { authInfo: [], refusal: { statusCode, error } };
 }
 
 function identify(

@@ -24,7 +24,12 @@ export interface CommandResult {
 export interface AdminCommand {
   /** The command's main name, then its short names. */
   readonly names: readonly [string, ...string[]];
-  /** HTTP method that runs the command; `any` allows both GET and POST. @default GET */
+  /**
+   * HTTP method that runs the command; `any` allows both GET and POST. The audit log records each
+   * call of a `POST` command.
+   *
+   * @default GET
+   */
   readonly method?: "POST" | "any";
   /** Whether the server must be serving clients. @default true */
   readonly needsServer?: boolean;

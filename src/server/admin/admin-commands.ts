@@ -4,7 +4,8 @@
  */
 import type { Logger } from "../../observe/index.ts";
 import { accountCommands } from "./account-commands.ts";
-import { refuseCaller } from "./admin-access.ts";
+import { judgeCaller } from "./admin-access.ts";
+import type { Verdict } from "./admin-access.ts";
 import type { AdminCommand, CommandResult } from "./admin-command.ts";
 import type { Method } from "./allowed-methods.ts";
 import { createHostCommands } from "./host-commands.ts";
@@ -85,28 +86,46 @@ export class AdminCommands {
   }
 
   async run(request: CommandRequest): Promise<CommandAnswer> {
-    const { name, parameters, authorization, remoteAddress } = request;
+    const { name, parameters, remoteAddress } = request;
     const command = this.#byName.get(name);
     // ZooKeeper answers 200 with the error in the text, here and below. Health checks made for
     // ZooKeeper depend on that: they read the text, or take 200 as a sign that the process is
     // alive.
     if (command === undefined) return answer(name, { data: { error: `Unknown command: ${name}` } });
     const facts = this.#facts;
+    const [mainName] = command.names;
+    const { authInfo, refusal } = this.#judge(command, request);
+    const result: CommandResult =
+      refusal === undefined
+        ? await command.run({ facts, traceMask: this.#traceMask, parameters })
+        : { statusCode: refusal.statusCode, data: { error: refusal.error } };
+    if (command.method === "POST") {
+      const error = result.data?.["error"];
+      const change = {
+        operation: mainName,
+        target: parameters.get("target"),
+        claimedUser: parameters.get("on_behalf_of"),
+        reason: typeof error === "string" ? error : undefined,
+      };
+      facts.tls.audit.adminChanged({ remoteAddress, authInfo }, change);
+    }
+    return answer(refusal === undefined ? mainName : name, result);
+  }
+
+  #judge(command: AdminCommand, { authorization, remoteAddress }: CommandRequest): Verdict {
+    const facts = this.#facts;
     if (facts.mode === null && command.needsServer !== false) {
       const statusCode = command.isStatusTrusted === true ? 503 : 200;
-      return answer(name, { statusCode, data: { error: NOT_SERVING } });
+      return { authInfo: [], refusal: { statusCode, error: NOT_SERVING } };
     }
-    if (command.needsRoot === true) {
-      const refusal = refuseCaller(facts, authorization, remoteAddress);
-      if (refusal !== null) {
-        const { statusCode, error, authInfo = [] } = refusal;
-        const reason = `${command.names[0]}: ${error}`;
-        facts.tls.audit.loginRefused("admin", { remoteAddress, authInfo }, { reason });
-        return answer(name, { statusCode, data: { error } });
-      }
+    if (command.needsRoot !== true) return { authInfo: [] };
+    const verdict = judgeCaller(facts, authorization, remoteAddress);
+    const { authInfo, refusal } = verdict;
+    if (refusal !== undefined) {
+      const reason = `${command.names[0]}: ${refusal.error}`;
+      facts.tls.audit.loginRefused("admin", { remoteAddress, authInfo }, { reason });
     }
-    const result = await command.run({ facts, traceMask: this.#traceMask, parameters });
-    return answer(command.names[0], result);
+    return verdict;
   }
 }
 

@@ -1,7 +1,8 @@
 /**
- * The audit records that ZooKeeper does not have: refused logins, changed certificates, and servers
- * that are admitted or refused. The admin port and the certificates are in use before the folder of
- * the log may be written, so the first records wait here.
+ * The audit records that ZooKeeper does not have: refused logins, changes through the admin port,
+ * changed certificates, and servers that are admitted or refused. The admin port and the
+ * certificates are in use before the folder of the log may be written, so the first records wait
+ * here.
  */
 import type { X509Certificate } from "node:crypto";
 import { formatHex } from "../../wire/index.ts";
@@ -31,6 +32,9 @@ export interface Caller {
 }
 
 export type AuditedMember = Pick<AuditRecord, "ip" | "server" | "port" | "user" | "certificate">;
+
+/** An admin command that changes something. It has a `reason` if it has failed. */
+export type AdminChange = Pick<AuditRecord, "operation" | "target" | "claimedUser" | "reason">;
 
 interface Certificates {
   readonly own: X509Certificate;
@@ -67,6 +71,14 @@ export class AccessAudit {
     const session = sessionId === 0n ? undefined : formatHex(sessionId);
     const user = formatUsers(authInfo);
     this.#offer({ session, user, ip, operation: "login", port, ...refusal, result: "failure" });
+  }
+
+  adminChanged({ remoteAddress: ip, authInfo = [] }: Caller, change: AdminChange): void {
+    const texts = { target: cut(change.target), claimedUser: cut(change.claimedUser) };
+    const record = { ...change, ...texts, user: cut(formatUsers(authInfo)), ip, port: "admin" };
+    // A flood of refusals must not hide a change that was made.
+    if (change.reason === undefined) this.#write?.({ ...record, result: "success" });
+    else this.#offer({ ...record, result: "failure" });
   }
 
   memberAdmitted(member: AuditedMember): void {

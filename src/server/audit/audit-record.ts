@@ -23,6 +23,10 @@ export interface AuditRecord {
   /** SHA-256 fingerprints. */
   readonly certificate?: string | undefined;
   readonly trusted?: string | undefined;
+  /** The server or the session that an admin command is about. */
+  readonly target?: string | undefined;
+  /** The person for whom the caller says that it acts. Nothing proves it. */
+  readonly claimedUser?: string | undefined;
   readonly reason?: string | undefined;
   readonly leftOut?: number | undefined;
   readonly result: "success" | "failure" | "invoked";
@@ -31,9 +35,10 @@ export interface AuditRecord {
 export function formatAuditRecord(record: AuditRecord): string {
   const { session, user, ip, operation, znode, znodeType, acl, result } = record;
   const fields = { session, user, ip, operation, znode, znode_type: znodeType, acl };
-  const { port, scheme, server, certificate, trusted, reason, leftOut } = record;
-  const own = { port, scheme, server, certificate, trusted, reason, left_out: leftOut };
-  return Object.entries({ ...fields, ...own, result })
+  const { port, scheme, server, certificate, trusted, target, claimedUser, reason, leftOut } =
+    record;
+  const own = { port, scheme, server, certificate, trusted, target, claimed_user: claimedUser };
+  return Object.entries({ ...fields, ...own, reason, left_out: leftOut, result })
     .filter(([, value]) => value !== undefined)
     .map(([key, value]) => `${key}=${escapeControl(String(value))}`)
     .join("\t");

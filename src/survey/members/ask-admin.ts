@@ -2,13 +2,20 @@
  * Runs a command of a server's admin server, Ensemble's or ZooKeeper's. The time and the size of
  * the answer are limited. Nothing here throws.
  */
-import { get } from "node:http";
-import { get as getSecurely } from "node:https";
+import { request as send } from "node:http";
+import { request as sendSecurely } from "node:https";
 import { ANSWER_MS_MAX, failure, failureOfError, failureOfTimeout } from "./member.ts";
 import type { AdminAddress, Answer, AskOptions, Member } from "./member.ts";
 import type { ServerReport } from "./parse-words.ts";
 
 export type AdminBody = Readonly<Record<string, unknown>>;
+
+export interface AdminOptions extends AskOptions {
+  /** @default GET */
+  readonly method?: "GET" | "POST";
+  /** `ip` or `digest user:password`, for commands that need the rights of the root node. */
+  readonly authorization?: string;
+}
 
 const ANSWER_BYTES_MAX = 32 * 1024 * 1024;
 
@@ -31,11 +38,13 @@ export function adminOf(
 export function askAdmin(
   { host, port, tls }: AdminAddress,
   command: string,
-  { timeoutMs = ANSWER_MS_MAX }: AskOptions = {},
+  { timeoutMs = ANSWER_MS_MAX, method = "GET", authorization }: AdminOptions = {},
 ): Promise<Answer<AdminBody>> {
   return new Promise((resolve) => {
-    const target = { ...tls, host, port, path: `/commands/${command}`, agent: false };
-    const request = tls === undefined ? get(target) : getSecurely(target);
+    const headers = authorization === undefined ? {} : { authorization };
+    const path = `/commands/${command}`;
+    const target = { ...tls, host, port, method, path, headers, agent: false };
+    const request = (tls === undefined ? send(target) : sendSecurely(target)).end();
     let isConnected = false;
     const finish = (answer: Answer<AdminBody>): void => {
       clearTimeout(timer);
@@ -65,7 +74,8 @@ function read(status: number | undefined, bytes: Buffer): Answer<AdminBody> {
   }
   if (typeof body.error !== "string") return { ok: true, value: body };
   const isDown = body.error.includes("not currently serving");
-  return failure(isDown ? "notServing" : "badAnswer", body.error);
+  const failed = failure(isDown ? "notServing" : "badAnswer", body.error);
+  return status === undefined || status === 200 ? failed : { ...failed, status };
 }
 
 /** Whole numbers that JavaScript would round, such as session ids, become bigints. */

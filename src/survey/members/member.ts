@@ -75,6 +75,8 @@ export interface Failure {
   readonly ok: false;
   readonly code: FailureCode;
   readonly message: string;
+  /** The HTTP status of an admin command that has failed. */
+  readonly status?: number;
 }
 
 export type Answer<Value> = { readonly ok: true; readonly value: Value } | Failure;

@@ -1,0 +1,91 @@
+/** Runs the admin commands that need the rights of the root node, with the console's credentials. */
+import { formatServer } from "../client/index.ts";
+import type { ClientOptions } from "../client/index.ts";
+import { askAdmin } from "../survey/index.ts";
+import type { AdminAddress, AdminBody, AdminOptions, Answer, Failure } from "../survey/index.ts";
+import type { FailureCode } from "./api/call.ts";
+import { ConsoleError } from "./console-error.ts";
+import type { Admission } from "./gate.ts";
+import { auditName } from "./site.ts";
+import type { Site } from "./site.ts";
+
+/** A leader gives up a hand-over after 5 s. */
+const CHANGE_MS_MAX = 15_000;
+
+export const NEEDS_ROOT =
+  "The console needs every permission on the root node for this. " +
+  "Start it with such an identity: --auth digest:USER:PASSWORD";
+
+const codesByStatus: Readonly<Record<number, FailureCode>> = {
+  400: "badInput",
+  404: "notFound",
+  409: "conflict",
+};
+
+/** Remembers the login that has worked, because each refusal is a line in the audit log. */
+class LastLogin {
+  authorization = "ip";
+}
+
+/**
+ * Sends a change, such as `transfer_leadership`, to one member. The audit log gets the user's name.
+ * @throws ConsoleError if the member refuses it, or does not answer.
+ */
+export async function postAdmin(
+  { site, caller }: Admission,
+  admin: AdminAddress,
+  command: string,
+  parameters: Readonly<Record<string, string>> = {},
+): Promise<AdminBody> {
+  const query = new URLSearchParams({ ...parameters, on_behalf_of: auditName(caller.name) });
+  const options = { method: "POST", timeoutMs: CHANGE_MS_MAX } as const;
+  const answer = await askAsRoot(site, admin, `${command}?${query.toString()}`, options);
+  if (answer.ok) return answer.value;
+  throw explainFailure(answer, admin);
+}
+
+/** Like `askAdmin`, but tries the console's address and then its passwords as credentials. */
+export async function askAsRoot(
+  site: Site,
+  admin: AdminAddress,
+  command: string,
+  options: AdminOptions,
+): Promise<Answer<AdminBody>> {
+  const last = site.part(LastLogin);
+  const first = last.authorization;
+  const answer = await askAdmin(admin, command, { ...options, authorization: first });
+  if (!isRefusal(answer)) return answer;
+  // The header has no room for spaces, and no encoding for other characters.
+  const logins = ((await site.options.adminLogins?.()) ?? []).filter((it) => /^[!-~]+$/u.test(it));
+  for (const authorization of ["ip", ...logins.map((login) => `digest ${login}`)]) {
+    if (authorization === first) continue;
+    const next = await askAdmin(admin, command, { ...options, authorization });
+    if (isRefusal(next)) continue;
+    last.authorization = authorization;
+    return next;
+  }
+  return answer;
+}
+
+/** Returns `user:password` of the `digest` identities among a client's. */
+export function digestLogins(auth: NonNullable<ClientOptions["auth"]>): string[] {
+  const digests = auth.filter(({ scheme }) => scheme === "digest");
+  return digests.map(({ auth }) => Buffer.from(auth).toString());
+}
+
+function isRefusal(answer: Answer<AdminBody>): boolean {
+  return !answer.ok && answer.code === "notAllowed";
+}
+
+function explainFailure({ code, message, status }: Failure, admin: AdminAddress): ConsoleError {
+  const server = `The admin server at ${formatServer(admin)}`;
+  if (code === "notAllowed") return new ConsoleError("notAllowed", NEEDS_ROOT);
+  if (code === "notServing") return new ConsoleError("notServing", "This server does not serve");
+  if (status !== undefined) return new ConsoleError(codesByStatus[status] ?? "failed", message);
+  if (code === "badAnswer") {
+    return new ConsoleError("failed", `${server} cannot do this: ${message}`);
+  }
+  const mayHaveArrived = code === "silent" || code === "closed";
+  const doubt = mayHaveArrived ? ". The change may have been made: look first" : "";
+  return new ConsoleError("notServing", `${server} does not answer: ${message}${doubt}`);
+}
