@@ -69,20 +69,12 @@ export class Summary {
 
   /** Returns an estimate of the `q` quantile (0 to 1), or NaN when the span has no values. */
   quantile(q: number, span: SummarySpan = "all"): number {
-    const mark = span === "window" ? this.#olderMark : null;
-    let total = 0;
-    for (let i = 0; i < BUCKET_COUNT; i++) total += this.#counts[i]! - (mark?.[i] ?? 0);
-    if (total === 0) return Number.NaN;
-    const rank = Math.max(1, Math.ceil(q * total));
-    let seen = 0;
-    for (let i = 0; i < BUCKET_COUNT; i++) {
-      seen += this.#counts[i]! - (mark?.[i] ?? 0);
-      if (seen >= rank) {
-        const middle = (lowerBound(i) + lowerBound(i + 1)) / 2;
-        return Math.min(Math.max(middle, this.#min), this.#max);
-      }
-    }
-    return this.#max;
+    return this.#quantileAbove(span === "window" ? this.#olderMark : null, q);
+  }
+
+  /** Like `quantile`, but only of the values that `earlier`, a copy of this summary, lacks. */
+  quantileSince(earlier: Summary, q: number): number {
+    return this.#quantileAbove(earlier.#counts, q);
   }
 
   /** Returns the number of values below two to the power of `octave`. */
@@ -108,6 +100,22 @@ export class Summary {
     this.#counts.fill(0);
     this.#newerMark = null;
     this.#olderMark = null;
+  }
+
+  #quantileAbove(mark: Float64Array | null, q: number): number {
+    let total = 0;
+    for (let i = 0; i < BUCKET_COUNT; i++) total += this.#counts[i]! - (mark?.[i] ?? 0);
+    if (total === 0) return Number.NaN;
+    const rank = Math.max(1, Math.ceil(q * total));
+    let seen = 0;
+    for (let i = 0; i < BUCKET_COUNT; i++) {
+      seen += this.#counts[i]! - (mark?.[i] ?? 0);
+      if (seen >= rank) {
+        const middle = (lowerBound(i) + lowerBound(i + 1)) / 2;
+        return Math.min(Math.max(middle, this.#min), this.#max);
+      }
+    }
+    return this.#max;
   }
 
   #include(part: Summary): void {

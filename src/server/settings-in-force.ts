@@ -33,6 +33,7 @@ export class SettingsInForce {
   #awaitingRestart: readonly string[] = [];
   #digest: string | null;
   #rereadKeys: () => void = () => undefined;
+  #changed: (reloaded: Reloaded) => void = () => undefined;
 
   /** @param read - reads the configuration again, or throws a ConfigError. */
   constructor(config: ServerConfig, read: () => ServerConfig, logger: Logger, tls?: ServerTls) {
@@ -64,6 +65,11 @@ export class SettingsInForce {
     this.#rereadKeys = reread;
   }
 
+  /** Sets the listener for each reload that has found a change. */
+  onChange(listener: (reloaded: Reloaded) => void): void {
+    this.#changed = listener;
+  }
+
   /**
    * Reads the files again and applies the changed settings.
    *
@@ -85,6 +91,9 @@ export class SettingsInForce {
       }
       applied.push(name);
       this.#apply(name, field, next);
+    }
+    if (applied.length > 0 || String(awaitingRestart) !== String(this.#awaitingRestart)) {
+      this.#changed({ applied, awaitingRestart });
     }
     this.#awaitingRestart = awaitingRestart;
     this.#digest = next.settingsDigest;

@@ -50,6 +50,7 @@ import { RequestProcessor } from "./requests/request-processor.ts";
 import { PeerGate } from "./peers/peer-gate.ts";
 import { PeerOddities } from "./peers/peer-oddities.ts";
 import { SaslTransport } from "./peers/sasl-transport.ts";
+import { recordPast } from "./record-past.ts";
 import { rereadDiskKeys } from "./reread-disk-keys.ts";
 import { SettingsInForce } from "./settings-in-force.ts";
 import type { Reloaded } from "./settings-in-force.ts";
@@ -199,6 +200,7 @@ async function startOn(storage: Storage, context: MemberContext): Promise<Runnin
     logger,
     complaints,
     metrics,
+    events: facts.events,
     audit,
     kerberos: await openKerberos(config.auth, clock, complaints),
     tokens: await openTokens(config.auth, clock, logger),
@@ -224,6 +226,7 @@ async function startOn(storage: Storage, context: MemberContext): Promise<Runnin
     context.sasl?.stop();
     audit?.serverStopping();
     metricsService.stop();
+    recorder.stop();
     reaper.stop();
     processor.authenticator.tokens?.keys.stop();
     clients.close();
@@ -239,6 +242,7 @@ async function startOn(storage: Storage, context: MemberContext): Promise<Runnin
   files?.record(view.active, view.lastSeen);
   replica.start(election);
   reaper.start();
+  const recorder = recordPast(facts, context.readiness, storage.stats.syncMs);
   processor.authenticator.tokens?.keys.start();
   audit?.serverStarted();
   const { plainPort: clientPort, securePort: secureClientPort } = clients;

@@ -123,10 +123,10 @@ describe("Ensemble's admin server, compared with ZooKeeper's", () => {
     const [theirs, ours] = await Promise.all(
       [apache, ensemble].map(({ ports }) => askAdmin(ports[0]!, "/commands")),
     );
-    // Ensemble has nine commands that ZooKeeper does not have.
+    // Ensemble has eleven commands that ZooKeeper does not have.
     const own =
-      /<a [^>]*>(accounts|host|member_state|reload|safety|tls|tls_members|traffic|transfer_leadership)<\/a>\n<br\/>\n/gu;
-    expect(ours!.body.toString().match(own)).toHaveLength(9);
+      /<a [^>]*>(accounts|events|host|member_state|reload|safety|samples|tls|tls_members|traffic|transfer_leadership)<\/a>\n<br\/>\n/gu;
+    expect(ours!.body.toString().match(own)).toHaveLength(11);
     expect(ours!.body.toString().replaceAll(own, "")).toBe(theirs!.body.toString());
   });
 

@@ -12,6 +12,7 @@ import { createHostCommands } from "./host-commands.ts";
 import { formatHomePage } from "./home-page.ts";
 import { leadershipCommands } from "./leadership-commands.ts";
 import { memberCommands } from "./member-commands.ts";
+import { pastCommands } from "./past-commands.ts";
 import type { ProbeAnswer } from "./probes.ts";
 import { quorumCommands } from "./quorum-commands.ts";
 import { reportCommands } from "./report-commands.ts";
@@ -55,6 +56,7 @@ export class AdminCommands {
       ...safetyCommands,
       ...leadershipCommands,
       ...memberCommands,
+      ...pastCommands,
       ...settingsCommands,
       ...trafficCommands,
       ...createTlsCommands(),

@@ -20,6 +20,7 @@ import type { EnsembleView } from "../reconfig/index.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { SettingsInForce } from "../settings-in-force.ts";
 import type { ConnectionStatistics } from "../metrics/statistics.ts";
+import { EventRing, SampleRing } from "../past/index.ts";
 import type { PeerGate } from "../peers/peer-gate.ts";
 import type { ServerTls } from "../tls/index.ts";
 import type { Traffic } from "../traffic/index.ts";
@@ -91,6 +92,8 @@ export class ServerFacts {
   readonly settings: SettingsInForce;
   readonly sid: bigint;
   readonly clock: Clock;
+  readonly samples = new SampleRing();
+  readonly events: EventRing;
   /** The port on which the admin server listens; null without one. */
   adminPort: number | null = null;
   readonly #startedAtMs: number;
@@ -104,6 +107,7 @@ export class ServerFacts {
     this.settings = settings;
     this.sid = sid;
     this.clock = clock;
+    this.events = new EventRing(clock);
     this.#startedAtMs = clock.monotonicMs();
   }
 

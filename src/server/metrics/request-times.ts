@@ -83,6 +83,13 @@ export class RequestTimes {
     return this.#byName;
   }
 
+  /** Returns the number of answered requests that clients have made on purpose. */
+  countWithoutPings(): number {
+    let count = 0;
+    for (const summary of this.#filter((name) => name !== "ping")) count += summary.count;
+    return count;
+  }
+
   /** Returns one summary of all operations that change the state. */
   updates(): Summary {
     return Summary.merged(this.#filter((name) => updates.has(name)));

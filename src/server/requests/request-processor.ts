@@ -29,6 +29,7 @@ import { RequestLimits } from "../limits/index.ts";
 import type { WordOutcome } from "../clients/framed-socket.ts";
 import type { RateLimitedLog } from "../limits/index.ts";
 import type { ServerMetrics } from "../metrics/index.ts";
+import type { EventRing } from "../past/index.ts";
 import type { ReplicaListener } from "../replica/replica-options.ts";
 import type { Replica } from "../replica/replica.ts";
 import { ReadOnlyMode } from "./read-only-mode.ts";
@@ -45,6 +46,7 @@ export interface RequestProcessorOptions extends Logins {
   /** Log for warnings that clients can cause at will. */
   readonly complaints: RateLimitedLog;
   readonly metrics: ServerMetrics;
+  readonly events: EventRing;
   /** The audit log; undefined when it is off. */
   readonly audit: AuditTrail | undefined;
   fourLetterWord(connection: ClientConnection, word: string, rest: Buffer): WordOutcome;
@@ -292,6 +294,8 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     if (event.kind === "role") this.#changeRole(event);
     else if (event.kind === "learner-lost") {
       this.#options.logger.info("Learner is gone", { learner: event.sid });
+      const { sid, cause = "closed" } = event;
+      this.#options.events.add({ kind: "learner_lost", learner_id: sid, cause });
     }
   }
 
@@ -360,6 +364,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
   #changeRole(event: Extract<PeerEvent, { kind: "role" }>): void {
     const { role, serving, epoch, leader, isHandOver } = event;
     this.metrics.roles.changed(event, this.nowMs());
+    this.#options.events.addRole(event);
     this.#options.logger.info("Role changed", { role, serving, epoch, leader });
     if (!serving) {
       this.#readOnly.roleChanged(role, this.nowMs());

@@ -12,6 +12,7 @@ import type { LiveSettings } from "../../../src/config/index.ts";
 import { RateLimitedLog } from "../../../src/server/limits/index.ts";
 import { ServerMetrics } from "../../../src/server/metrics/index.ts";
 import type { Replica } from "../../../src/server/replica/replica.ts";
+import { EventRing } from "../../../src/server/past/index.ts";
 import { RequestProcessor } from "../../../src/server/requests/request-processor.ts";
 import { DataTree, Preparer } from "../../../src/tree/index.ts";
 import {
@@ -60,6 +61,7 @@ export class ScriptedServer {
     const config = parseServerConfig(CONFIG + SUPER, "zoo.cfg", () => null);
     this.#live = config.live;
     this.processor = new RequestProcessor({
+      events: new EventRing(clock),
       config,
       sid: 2n,
       clock,

@@ -1,0 +1,39 @@
+/** The figures of each of the last 900 seconds. The ring takes 22 kB, and never grows. */
+
+export const SAMPLE_SECONDS_MAX = 900;
+
+const FIGURES = ["requests", "write_p99_ms", "sync_mean_ms", "outstanding"] as const;
+
+type Figure = (typeof FIGURES)[number];
+
+/** NaN stands for a time that had nothing to measure. */
+export type Sample = Readonly<Record<Figure, number>>;
+
+export class SampleRing {
+  /** The second since 1970 that each slot holds. */
+  readonly #seconds = new Float64Array(SAMPLE_SECONDS_MAX).fill(Number.NaN);
+  readonly #values = new Float32Array(SAMPLE_SECONDS_MAX * FIGURES.length);
+
+  put(second: number, sample: Sample): void {
+    const slot = second % SAMPLE_SECONDS_MAX;
+    this.#seconds[slot] = second;
+    this.#values.set(
+      FIGURES.map((figure) => sample[figure]),
+      slot * FIGURES.length,
+    );
+  }
+
+  /** Returns a list for each figure. A second without a value has null. */
+  read(from: number, count: number): Record<string, (number | null)[]> {
+    const listOf = (place: number) =>
+      Array.from({ length: count }, (_, index) => this.#valueAt(from + index, place));
+    return Object.fromEntries(FIGURES.map((figure, place) => [figure, listOf(place)]));
+  }
+
+  #valueAt(second: number, place: number): number | null {
+    const slot = second % SAMPLE_SECONDS_MAX;
+    if (this.#seconds[slot] !== second) return null;
+    const value = this.#values[slot * FIGURES.length + place]!;
+    return Number.isNaN(value) ? null : Math.round(value * 1000) / 1000;
+  }
+}
