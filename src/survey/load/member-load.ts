@@ -4,7 +4,12 @@ import { totalsOf } from "../members/ask-monitor.ts";
 import type { Monitor } from "../members/ask-monitor.ts";
 import type { ClientLoad, PathLoad, Rates } from "./load-result.ts";
 import type { Counts, Traffic } from "./parse-traffic.ts";
-import type { Counters } from "./sample-load.ts";
+import type { Counters, Reading } from "./sample-load.ts";
+
+interface Readings {
+  readonly before: Reading;
+  readonly after: Reading;
+}
 
 export interface Interval {
   readonly server: string;
@@ -24,24 +29,30 @@ const unknownRates = { reads: null, writes: null, events: null, bytes: null };
 export function loadOfMember(interval: Interval): MemberLoad {
   const { server, after } = interval;
   if (after.traffic.ok) return loadOfTraffic(after.traffic.value, server);
-  const perSecond = (name: string): number | null => {
-    const growth = growthOf(interval, name);
-    return growth === null ? null : growth.count / secondsOf(interval);
-  };
-  const [reads, writes] = [perSecond("readlatency"), perSecond("updatelatency")];
-  const received = (after.report.received ?? 0) - (interval.before.report.received ?? Infinity);
-  const packets = Math.max(0, received) / secondsOf(interval);
-  const requests = reads === null || writes === null ? packets : reads + writes;
   return {
-    total: { requests, ...unknownRates, reads, writes },
+    total: requestRatesOf(interval),
     paths: loadOfNamespaces(interval, "read"),
     clients: loadOfConnections(interval),
   };
 }
 
+/** Without metrics, the packets stand for the requests. */
+export function requestRatesOf(interval: Readings): Rates {
+  const { before, after } = interval;
+  const perSecond = (name: string): number | null => {
+    const growth = growthOf(interval, name);
+    return growth === null ? null : growth.count / secondsOf(interval);
+  };
+  const [reads, writes] = [perSecond("readlatency"), perSecond("updatelatency")];
+  const received = (after.report.received ?? 0) - (before.report.received ?? Infinity);
+  const packets = Math.max(0, received) / secondsOf(interval);
+  const requests = reads === null || writes === null ? packets : reads + writes;
+  return { requests, ...unknownRates, reads, writes };
+}
+
 /** Returns how much a summary has grown. After a reset or a restart, it has not. */
 export function growthOf(
-  { before, after }: Interval,
+  { before, after }: Readings,
   name: string,
 ): { count: number; sum: number } | null {
   if (!before.monitor.ok || !after.monitor.ok) return null;
@@ -113,6 +124,6 @@ function loadOfConnections(interval: Interval): ClientLoad[] {
   });
 }
 
-function secondsOf({ before, after }: Interval): number {
+function secondsOf({ before, after }: Readings): number {
   return Math.max(1, after.atMs - before.atMs) / 1000;
 }

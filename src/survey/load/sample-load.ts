@@ -4,10 +4,10 @@
  */
 import type { Clock } from "../../base/index.ts";
 import type { ServerAddress } from "../../client/index.ts";
-import { formatServer } from "../../client/index.ts";
 import { adminOf, askAdmin } from "../members/ask-admin.ts";
 import { askMonitor, monitorOf } from "../members/ask-monitor.ts";
 import type { Monitor } from "../members/ask-monitor.ts";
+import { askOwnAdmin } from "../members/ask-own-admin.ts";
 import { askServer, askWord } from "../members/ask-word.ts";
 import { failure, optionsOf } from "../members/member.ts";
 import type { AdminAddress, Answer, AskOptions, Member, Members } from "../members/member.ts";
@@ -16,11 +16,15 @@ import type { Connection, ServerReport } from "../members/parse-words.ts";
 import { parseConnections, parseTraffic } from "./parse-traffic.ts";
 import type { Traffic } from "./parse-traffic.ts";
 
-/** The counters of a member that serves. */
-export interface Counters {
+/** The counters that every server has. */
+export interface Reading {
   readonly atMs: number;
   readonly report: ServerReport;
   readonly monitor: Answer<Monitor>;
+}
+
+/** The counters of a member that serves. */
+export interface Counters extends Reading {
   readonly traffic: Answer<Traffic>;
   /** Null if `traffic` has the clients. */
   readonly connections: Answer<readonly Connection[]> | null;
@@ -78,19 +82,9 @@ async function readTraffic(
   options: AskOptions,
   clock: Clock,
 ): Promise<Answer<Counters>> {
-  const admin = adminOf(member, known, options);
   if (!known.hasDetails) return failure("badAnswer", "ZooKeeper counts only their first names");
-  if (admin === null) return failure("unreachable", "the admin server is off");
-  const answer = await askAdmin(admin, "traffic", options);
-  const port = `the admin port ${formatServer(admin)}`;
-  if (!answer.ok) {
-    const advice = answer.code === "connectionRefused" ? "; see admin.serverAddress" : "";
-    return failure(answer.code, `${port} fails (${answer.message})${advice}`);
-  }
-  // Behind a tunnel or a container's port, the reported number may lead to another server.
-  if (answer.value["server_id"] !== (known.id ?? 0)) {
-    return failure("badAnswer", `${port} belongs to another server`);
-  }
+  const answer = await askOwnAdmin(member, known, "traffic", options);
+  if (!answer.ok) return answer;
   const monitor = monitorOf(answer.value);
   const outstanding = numberOf(monitor.get("outstanding_requests"));
   const value: Counters = {
