@@ -1,9 +1,11 @@
 /** The functions that answer all calls. */
 import type { AllCalls } from "./api/calls.ts";
 import type { Handlers } from "./handler.ts";
+import { overviewHandlers } from "./overview/overview-handlers.ts";
 import { treeHandlers } from "./tree/tree-handlers.ts";
 
 export const handlers: Handlers<AllCalls> = {
   session: async (_, { caller, site }) => ({ ...caller, ensemble: site.options.name }),
+  ...overviewHandlers,
   ...treeHandlers,
 };

@@ -1,9 +1,11 @@
 /** All calls of the console, by name. */
+import { overviewCalls } from "./overview.ts";
 import { sessionCalls } from "./session.ts";
 import { treeCalls } from "./tree.ts";
 
 export const calls = {
   ...sessionCalls,
+  ...overviewCalls,
   ...treeCalls,
 };
 

@@ -1,6 +1,7 @@
 /** The pages, in the order of the navigation. */
 import type { JSX } from "preact";
 import type { Route } from "../kit/address.ts";
+import { OverviewPage } from "../overview/overview-page.tsx";
 import { TreePage } from "../tree/tree-page.tsx";
 
 export interface Page {
@@ -10,4 +11,7 @@ export interface Page {
   readonly View: (props: { readonly route: Route }) => JSX.Element;
 }
 
-export const pages: readonly Page[] = [{ name: "tree", title: "Tree", View: TreePage }];
+export const pages: readonly Page[] = [
+  { name: "", title: "Overview", View: OverviewPage },
+  { name: "tree", title: "Tree", View: TreePage },
+];

@@ -1,0 +1,88 @@
+/** The calls of the page Overview: the state of the ensemble, its past, and the hand-over. */
+import * as v from "valibot";
+import { returns } from "./call.ts";
+import type { Calls, Unknown } from "./call.ts";
+
+export type Tone = "good" | "warn" | "bad" | "plain";
+
+/** Null stands for a figure that the member does not tell. */
+export interface MemberView {
+  readonly id: number | null;
+  /** Its address, or the name of its pod. */
+  readonly name: string;
+  /** "Server 2", or the name. */
+  readonly title: string;
+  readonly role: string | null;
+  readonly problem: string | null;
+  /** The server's or the network's own words about the problem. */
+  readonly detail: string | null;
+  readonly lag: number | null;
+  readonly syncMs: number | null;
+  readonly clients: number | null;
+  readonly version: string | null;
+}
+
+export type Figure = "requests" | "writeMs" | "syncMs" | "outstanding";
+
+export interface Line {
+  /** One value for each step; null is a gap. */
+  readonly values: readonly (number | null)[];
+  /** The value of the last seconds. */
+  readonly now: number | null;
+}
+
+export interface Plots {
+  readonly fromMs: number;
+  readonly stepMs: number;
+  /** One line for each member, in the order of the members. */
+  readonly lines: Readonly<Record<Figure, readonly Line[]>>;
+  /** The titles of the members whose `writeMs` is a mean, and not the 99th percentile. */
+  readonly means: readonly string[];
+  readonly missing: readonly Unknown[];
+}
+
+export interface EventView {
+  readonly id: number;
+  readonly ms: number;
+  readonly tone: Tone;
+  readonly text: string;
+}
+
+export interface HandOverChoice {
+  readonly leader: number;
+  /** The other voters, each with the reason why it cannot lead now, or null. */
+  readonly targets: readonly { readonly id: number; readonly hindrance: string | null }[];
+}
+
+export interface OverviewView {
+  readonly atMs: number;
+  readonly state: "well" | "degraded" | "down";
+  /** The rest of a sentence that begins with "The ensemble". */
+  readonly reason: string;
+  /** The steps to take, the most urgent first. */
+  readonly next: readonly string[];
+  readonly members: readonly MemberView[];
+  /** The gaps in the table of members, each with its reason. */
+  readonly unknown: readonly string[];
+  readonly plots: Plots;
+  /** The newest first. */
+  readonly events: readonly EventView[];
+  readonly hasMoreEvents: boolean;
+  readonly handOver: HandOverChoice | Unknown;
+}
+
+const count = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
+
+export const overviewCalls = {
+  overview: {
+    needs: "look",
+    input: v.object({ events: count }),
+    result: returns<OverviewView>(),
+  },
+  handOver: {
+    needs: "edit",
+    input: v.object({ leader: count, target: count }),
+    result: returns<{ readonly leader: number }>(),
+    logged: ["leader", "target"],
+  },
+} satisfies Calls;

@@ -1,0 +1,42 @@
+/** Turns a look at the ensemble into the members and the plots of the page. No I/O. */
+import { describeProblem } from "../../survey/index.ts";
+import type { MemberStatus } from "../../survey/index.ts";
+import type { Figure, MemberView, Plots } from "../api/overview.ts";
+import type { Sight } from "./lookout.ts";
+import { stepsFor } from "./member-samples.ts";
+import { titleOf } from "./seen-events.ts";
+
+export function describeMember(member: MemberStatus): MemberView {
+  const { id, name, role, problem, detail, lag, syncMeanMs, clients, version } = member;
+  const trouble =
+    problem === null ? { problem, detail: null } : { problem: describeProblem(problem), detail };
+  const figures = { lag, syncMs: syncMeanMs, clients, version };
+  return { id, name, title: titleOf(member), role, ...trouble, ...figures };
+}
+
+export function describePlots({ atMs, status, pasts }: Sight): Plots {
+  const nowSecond = Math.floor(atMs / 1000);
+  const steps = stepsFor(Math.min(...pasts.map(({ samples }) => samples.firstSecond)), nowSecond);
+  const linesOf = (figure: Figure) =>
+    pasts.map(({ samples }) => samples.lineOf(figure, steps, nowSecond));
+  const sampled = status.members.flatMap((member, index) => {
+    const { hindrance } = pasts[index]!;
+    return hindrance === null ? [] : { title: titleOf(member), hindrance };
+  });
+  const missing = [...Map.groupBy(sampled, ({ hindrance }) => hindrance)].map(([why, members]) => {
+    const who = members.map(({ title }) => title).join(", ");
+    return { unknown: `${who}: plots and events only while this page is open, because ${why}.` };
+  });
+  return {
+    fromMs: steps.from * 1000,
+    stepMs: steps.step * 1000,
+    lines: {
+      requests: linesOf("requests"),
+      writeMs: linesOf("writeMs"),
+      syncMs: linesOf("syncMs"),
+      outstanding: linesOf("outstanding"),
+    },
+    means: sampled.map(({ title }) => title),
+    missing,
+  };
+}

@@ -1,0 +1,34 @@
+/** The events of all members and of the console, in the order of their times. No I/O. */
+import type { EventView } from "../api/overview.ts";
+import type { Wording } from "./server-events.ts";
+
+/** The oldest event makes room for a new one. */
+const EVENTS_MAX = 1000;
+/** Each member tells a change of the ensemble, at about the same time. */
+const SAME_WITHIN_MS = 2000;
+
+export class EventList {
+  /** The newest first. */
+  readonly #events: (EventView & { readonly source: string })[] = [];
+  #lastId = 0;
+
+  get length(): number {
+    return this.#events.length;
+  }
+
+  /** @param source - the name of the member that tells the event; "" for the console. */
+  add(source: string, ms: number, [tone, text]: Wording): void {
+    const isTold = this.#events.some((it) => {
+      return it.text === text && it.source !== source && Math.abs(it.ms - ms) < SAME_WITHIN_MS;
+    });
+    if (isTold) return;
+    const index = this.#events.findLastIndex((it) => it.ms > ms) + 1;
+    this.#lastId += 1;
+    this.#events.splice(index, 0, { id: this.#lastId, ms, tone, text, source });
+    this.#events.splice(EVENTS_MAX);
+  }
+
+  newest(count: number): EventView[] {
+    return this.#events.slice(0, count).map(({ id, ms, tone, text }) => ({ id, ms, tone, text }));
+  }
+}

@@ -1,0 +1,56 @@
+/** Finds the members that can take over the leadership, and hands it over. */
+import { adminOf, describeProblem, reportOf } from "../../survey/index.ts";
+import { postAdmin } from "../admin-access.ts";
+import type { Unknown } from "../api/call.ts";
+import type { HandOverChoice } from "../api/overview.ts";
+import { ConsoleError } from "../console-error.ts";
+import type { Context } from "../handler.ts";
+import { Lookout } from "./lookout.ts";
+import type { Sight } from "./lookout.ts";
+
+const APACHE =
+  "Apache ZooKeeper cannot hand over the leadership. To move it, restart the leader: " +
+  "clients must then connect again";
+
+export function offerHandOver({ status, looks, pasts }: Sight): HandOverChoice | Unknown {
+  const { leader, members } = status;
+  if (members.some(({ role }) => role === "standalone")) {
+    return { unknown: "A standalone server has nobody to hand over to" };
+  }
+  if (leader === null) return { unknown: "No server is known to lead" };
+  const index = members.findIndex(({ id, role }) => id === leader && role === "leader");
+  if (reportOf(looks[index])?.hasDetails !== true) return { unknown: APACHE };
+  const hindrance = pasts[index]?.hindrance ?? null;
+  if (hindrance !== null) return { unknown: `The leader cannot be asked, because ${hindrance}` };
+  const targets = members.flatMap(({ id, votes, problem }) => {
+    if (id === null || id === leader || !votes) return [];
+    // The leader waits for a target that is behind.
+    const isFit = problem === null || problem === "behind";
+    return { id, hindrance: isFit ? null : describeProblem(problem) };
+  });
+  if (targets.some((target) => target.hindrance === null)) return { leader, targets };
+  return { unknown: "No other voter is in sync with the leader" };
+}
+
+/** Asks only the leader that the user has seen. It decides whether the target can lead. */
+export async function handOver(
+  { leader, target }: { readonly leader: number; readonly target: number },
+  context: Context,
+): Promise<{ readonly leader: number }> {
+  const lookout = context.site.part(Lookout);
+  lookout.expire();
+  const sight = await lookout.look();
+  const offer = offerHandOver(sight);
+  if ("unknown" in offer) throw new ConsoleError("conflict", offer.unknown);
+  if (offer.leader !== leader) {
+    throw new ConsoleError("conflict", `Server ${offer.leader} leads now, not server ${leader}`);
+  }
+  const look = sight.looks.find(({ member }) => member.id === leader)!;
+  const admin = adminOf(look.member, reportOf(look)!, context.site.options.target.options)!;
+  const answer = await postAdmin(context, admin, "transfer_leadership", { target: String(target) });
+  lookout.expire();
+  const next = Number(answer["leader_id"]);
+  const text = `${context.caller.name} has moved the leadership from server ${leader} to ${next}`;
+  lookout.events.add("", context.site.options.clock.wallMs(), ["plain", text]);
+  return { leader: next };
+}

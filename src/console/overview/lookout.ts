@@ -1,0 +1,86 @@
+/**
+ * Looks at an ensemble for all users of the page Overview. It has no timer: it asks the members
+ * only when a page asks, and at most about once a second.
+ */
+import { setTimeout as delay } from "node:timers/promises";
+import { gatherStatus, judgeStatus } from "../../survey/index.ts";
+import type { Look, Members, Status } from "../../survey/index.ts";
+import type { Site, SiteOptions } from "../site.ts";
+import { EventList } from "./event-list.ts";
+import { MemberPast } from "./member-past.ts";
+import { compareLooks } from "./seen-events.ts";
+
+/** One look at all members. The lists have the order of `status.members`. */
+export interface Sight {
+  readonly atMs: number;
+  readonly status: Status;
+  readonly looks: readonly Look[];
+  readonly pasts: readonly MemberPast[];
+}
+
+const FRESH_MS = 900;
+/** A member that has run into the time limit holds up later looks only so long. */
+const PATIENCE_MS = 2000;
+/** The members of the last search serve while a new search takes longer than this. */
+const SEARCH_WAIT_MS = 100;
+
+export class Lookout {
+  readonly events = new EventList();
+  readonly #options: SiteOptions;
+  #pasts = new Map<string, MemberPast>();
+  #members: Members | undefined;
+  #search: Promise<Members> | undefined;
+  #last: Sight | undefined;
+  #freshUntilMs = -Infinity;
+  #looking: Promise<Sight> | undefined;
+
+  constructor(site: Site) {
+    this.#options = site.options;
+  }
+
+  async look(): Promise<Sight> {
+    const isFresh = this.#options.clock.monotonicMs() < this.#freshUntilMs;
+    if (this.#last !== undefined && isFresh) return this.#last;
+    this.#looking ??= this.#lookAgain().finally(() => (this.#looking = undefined));
+    return this.#looking;
+  }
+
+  /** Makes the next look a new one. */
+  expire(): void {
+    this.#freshUntilMs = -Infinity;
+  }
+
+  async #lookAgain(): Promise<Sight> {
+    const { target, clock } = this.#options;
+    const before = this.#last?.status;
+    const isSlow = before?.members.some(({ problem }) => {
+      return problem === "silent" || problem === "unreachable";
+    });
+    const timeoutMs = Math.min(PATIENCE_MS, target.options.timeoutMs ?? PATIENCE_MS);
+    const options = isSlow === true ? { ...target.options, timeoutMs } : target.options;
+    const observation = await gatherStatus(await this.#find(), options);
+    const { looks } = observation;
+    const [status, atMs] = [judgeStatus(observation, target.doctor), clock.wallMs()];
+    const pastOf = (name: string) => this.#pasts.get(name) ?? new MemberPast(clock, this.events);
+    this.#pasts = new Map(looks.map(({ member: { name } }) => [name, pastOf(name)]));
+    const pasts = looks.map(({ member }) => pastOf(member.name));
+    const told = await Promise.all(looks.map((look, index) => pasts[index]!.update(look, options)));
+    const tellers = new Set(looks.flatMap(({ member }, index) => (told[index] ? member.name : [])));
+    for (const wording of compareLooks(before ?? status, status, tellers)) {
+      this.events.add("", atMs, wording);
+    }
+    this.#freshUntilMs = clock.monotonicMs() + FRESH_MS;
+    return (this.#last = { atMs, status, looks, pasts });
+  }
+
+  /** A search waits for frozen servers too. */
+  async #find(): Promise<Members> {
+    this.#search ??= this.#options.target
+      .find()
+      .then((found) => (this.#members = found))
+      .finally(() => (this.#search = undefined));
+    const known = this.#members;
+    if (known === undefined) return this.#search;
+    return Promise.race([this.#search.catch(() => known), delay(SEARCH_WAIT_MS, known)]);
+  }
+}

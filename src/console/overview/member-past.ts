@@ -1,0 +1,125 @@
+/**
+ * Collects the past of one member. An Ensemble server tells it through its admin port. Of any
+ * other, the console compares the counters of two looks.
+ */
+import * as v from "valibot";
+import type { Clock } from "../../base/index.ts";
+import { askOwnAdmin, growthOf, reportOf, requestRatesOf } from "../../survey/index.ts";
+import type { AskOptions, Look, Reading } from "../../survey/index.ts";
+import type { EventList } from "./event-list.ts";
+import { MemberSamples, PAST_SECONDS } from "./member-samples.ts";
+import { wordEvent } from "./server-events.ts";
+
+const values = v.array(v.nullable(v.number()));
+const toldSamples = v.object({
+  from_ms: v.number(),
+  requests: values,
+  write_p99_ms: values,
+  sync_mean_ms: values,
+  outstanding: values,
+});
+const toldEvents = v.object({
+  started_ms: v.number(),
+  now_ms: v.number(),
+  last: v.number(),
+  events: v.array(v.looseObject({ time_ms: v.number() })),
+});
+
+/** An admin port that drops packets would slow every look. */
+const RETRY_MS = 10_000;
+/** Looks that are further apart leave a gap. */
+const LOOKS_APART_MS_MAX = 6000;
+/** A smaller difference between two clocks may be the time that an answer took. */
+const SKEW_MS_MIN = 3000;
+
+type Ask = <Told>(command: string, schema: v.GenericSchema<unknown, Told>) => Promise<Told | null>;
+
+export class MemberPast {
+  readonly samples = new MemberSamples();
+  /** Why the member does not tell its past; null if it does, or has never answered. */
+  hindrance: string | null = null;
+  readonly #clock: Clock;
+  readonly #events: EventList;
+  #retryAtMs = -Infinity;
+  #reading: Reading | undefined;
+  #sampledAtMs = -Infinity;
+  #seen = { started_ms: 0, last: 0 };
+
+  constructor(clock: Clock, events: EventList) {
+    this.#clock = clock;
+    this.#events = events;
+  }
+
+  /** Returns whether the member has told its own past. */
+  async update(look: Look, options: AskOptions): Promise<boolean> {
+    const [report, atMs] = [reportOf(look), this.#clock.wallMs()];
+    this.samples.forgetBefore(atMs / 1000 - PAST_SECONDS - 10);
+    const [before, { monitor }] = [this.#reading, look];
+    this.#reading = report && monitor ? { atMs, report, monitor } : undefined;
+    if (report === undefined) {
+      this.#retryAtMs = -Infinity;
+      return false;
+    }
+    const ask: Ask = async (command, schema) => {
+      const answer = await askOwnAdmin(look.member, report, command, options);
+      const parsed = v.safeParse(schema, answer.ok ? answer.value : null);
+      if (parsed.success) return parsed.output;
+      this.hindrance = answer.ok ? "its admin server gives an unknown answer" : answer.message;
+      this.#retryAtMs = this.#clock.monotonicMs() + RETRY_MS;
+      return null;
+    };
+    if (!report.hasDetails) this.hindrance = "Apache ZooKeeper keeps no past";
+    const isDue = report.hasDetails && this.#clock.monotonicMs() >= this.#retryAtMs;
+    if (isDue && (await this.#fetch(ask, look.member.name, report.id))) return true;
+    if (before && this.#reading) this.#compare(before, this.#reading);
+    return false;
+  }
+
+  async #fetch(ask: Ask, name: string, id: number | null): Promise<boolean> {
+    let told = await ask(`events?after=${this.#seen.last}`, toldEvents);
+    const hasRestarted = told?.started_ms !== this.#seen.started_ms && this.#seen.last > 0;
+    if (told !== null && hasRestarted) told = await ask("events", toldEvents);
+    if (told === null) return false;
+    this.#seen = { started_ms: told.started_ms, last: told.last };
+    const nowMs = this.#clock.wallMs();
+    const skewMs = Math.abs(nowMs - told.now_ms) < SKEW_MS_MIN ? 0 : nowMs - told.now_ms;
+    for (const event of told.events) {
+      const wording = wordEvent(event, id);
+      if (wording !== null) this.#events.add(name, event.time_ms + skewMs, wording);
+    }
+    // The newest seconds of the last answer may have been empty still.
+    const seconds = Math.ceil(Math.abs(nowMs - this.#sampledAtMs) / 1000) + 3;
+    const lists = await ask(`samples?seconds=${Math.min(PAST_SECONDS, seconds)}`, toldSamples);
+    if (lists === null) return true;
+    const from = Math.round((lists.from_ms + skewMs) / 1000);
+    for (const [index, requests] of lists.requests.entries()) {
+      this.samples.put(from + index, {
+        requests,
+        writeMs: lists.write_p99_ms[index] ?? null,
+        syncMs: lists.sync_mean_ms[index] ?? null,
+        outstanding: lists.outstanding[index] ?? null,
+      });
+    }
+    [this.#sampledAtMs, this.hindrance] = [nowMs, null];
+    return true;
+  }
+
+  /** ZooKeeper's percentiles cover its whole life, so the write time is a mean here. */
+  #compare(before: Reading, after: Reading): void {
+    if (after.atMs - before.atMs > LOOKS_APART_MS_MAX) return;
+    const meanOf = (name: string): number | null => {
+      const growth = growthOf({ before, after }, name);
+      return growth === null || growth.count === 0 ? null : growth.sum / growth.count;
+    };
+    const sample = {
+      requests: requestRatesOf({ before, after }).requests,
+      writeMs: meanOf("updatelatency"),
+      syncMs: meanOf("fsynctime"),
+      outstanding: after.report.outstanding,
+    };
+    const end = Math.floor(after.atMs / 1000);
+    for (let second = Math.floor(before.atMs / 1000); second < end; second++) {
+      this.samples.put(second, sample);
+    }
+  }
+}

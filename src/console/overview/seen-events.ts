@@ -1,0 +1,53 @@
+/** Finds the events that show between two looks at an ensemble. No I/O. */
+import { describeProblem } from "../../survey/index.ts";
+import type { MemberStatus, Status } from "../../survey/index.ts";
+import { wordMembers } from "./server-events.ts";
+import type { Wording } from "./server-events.ts";
+
+export function titleOf({ id, name }: Pick<MemberStatus, "id" | "name">): string {
+  return id === null ? name : `Server ${id}`;
+}
+
+/** @param tellers - the names of the members that have told their own events in this look. */
+export function* compareLooks(
+  before: Status,
+  now: Status,
+  tellers: ReadonlySet<string>,
+): Generator<Wording> {
+  const [was, is] = [wordList(before), wordList(now)];
+  if (tellers.size === 0 && was !== null && is !== null && was[1] !== is[1]) yield is;
+  for (const member of now.members) {
+    const earlier = before.members.find(({ name }) => name === member.name);
+    if (earlier !== undefined) yield* compareMember(earlier, member, tellers.has(member.name));
+  }
+  if (now.state === before.state) return;
+  const tone = ({ well: "good", degraded: "warn", down: "bad" } as const)[now.state];
+  yield [tone, `The ensemble ${now.reason}`];
+}
+
+function* compareMember(was: MemberStatus, is: MemberStatus, tells: boolean): Generator<Wording> {
+  const who = titleOf(is);
+  // Under load, a member falls behind and catches up all the time.
+  const [had, has] = [was, is].map(({ problem }) => (problem === "behind" ? null : problem));
+  if (has && has !== had && !tells) yield ["bad", `${who}: ${describeProblem(has)}`];
+  if (had && was.role === null && is.role !== null && had !== "lookingForLeader") {
+    yield ["good", `${who} is back`];
+  }
+  if (tells || is.role === null) return;
+  // A new epoch shows an election that has passed between the looks.
+  const isElected = is.role === "leader" && epochOf(was) !== epochOf(is);
+  if (is.role === was.role && !isElected) return;
+  yield is.role === "leader" ? ["good", `${who} leads`] : ["plain", `${who} is ${is.role}`];
+}
+
+function epochOf({ zxid }: MemberStatus): bigint {
+  return (zxid ?? 0n) >> 32n;
+}
+
+/** Returns null while the list of members is unknown. */
+function wordList({ members }: Status): Wording | null {
+  if (members.some(({ id }) => id === null)) return null;
+  const listed = members.filter(({ problem }) => problem !== "notMember");
+  const idsOf = (votes: boolean) => listed.flatMap((it) => (it.votes === votes ? it.id! : []));
+  return wordMembers(idsOf(true), idsOf(false));
+}

@@ -1,0 +1,83 @@
+/** Puts the events of the admin command `events` into words. No I/O. */
+import * as v from "valibot";
+import { formatCount } from "../../base/index.ts";
+import { describeProblem, problemOfCause } from "../../survey/index.ts";
+import type { Tone } from "../api/overview.ts";
+
+export type Wording = readonly [tone: Tone, text: string];
+
+const ids = v.array(v.number());
+const keys = v.array(v.string());
+
+const serverEvent = v.variant("kind", [
+  v.object({ kind: v.literal("started") }),
+  v.object({ kind: v.literal("looking"), hand_over: v.boolean() }),
+  v.object({
+    kind: v.literal("serving"),
+    role: v.string(),
+    leader_id: v.number(),
+    epoch: v.number(),
+  }),
+  v.object({ kind: v.literal("learner_lost"), learner_id: v.number(), cause: v.string() }),
+  v.object({ kind: v.picklist(["problem", "problem_over"]), code: v.string() }),
+  v.object({ kind: v.picklist(["sessions_expired", "slow_syncs"]), count: v.number() }),
+  v.object({ kind: v.literal("settings"), applied: keys, awaiting_restart: keys }),
+  v.object({ kind: v.literal("members"), voters: ids, observers: ids }),
+]);
+
+const causes = new Map([
+  ["closed", "the connection has ended"],
+  ["silent", "it was silent for too long"],
+  ["overfull", "it reads too slowly"],
+  ["replaced", "it has connected again"],
+]);
+
+/**
+ * Returns null for a kind that only a later version knows.
+ *
+ * @param id - the server that tells the event; null if it is standalone.
+ */
+export function wordEvent(told: unknown, id: number | null): Wording | null {
+  const { success, output: event } = v.safeParse(serverEvent, told);
+  if (!success) return null;
+  const who = id === null ? "The server" : `Server ${id}`;
+  switch (event.kind) {
+    case "started":
+      return ["plain", `${who} has started`];
+    case "looking":
+      if (event.hand_over) return ["plain", "The leadership is being handed over"];
+      return ["warn", `${who} has no leader, and begins an election`];
+    case "serving":
+      if (id === null) return ["good", `${who} serves`];
+      if (event.role === "leader") return ["good", `${who} leads, in epoch ${event.epoch}`];
+      return ["plain", `${who} is ${event.role} of server ${event.leader_id}`];
+    case "learner_lost": {
+      const cause = causes.get(event.cause) ?? event.cause;
+      return ["warn", `${who} has lost server ${event.learner_id}: ${cause}`];
+    }
+    case "problem":
+      return ["bad", `${who}: ${describeProblem(problemOfCause(event.code))}`];
+    case "problem_over":
+      return ["good", `${who}: '${describeProblem(problemOfCause(event.code))}' is over`];
+    case "sessions_expired":
+      return ["warn", `${countOf(event.count, "session")} expired`];
+    case "slow_syncs":
+      return ["warn", `${who}: ${countOf(event.count, "slow sync")} of its log`];
+    case "settings": {
+      const waiting = event.awaiting_restart.map((key) => `${key} (after a restart)`);
+      const changed = [...event.applied, ...waiting].join(", ") || "none waits for a restart";
+      return ["plain", `${who} has new settings: ${changed}`];
+    }
+    case "members":
+      return wordMembers(event.voters, event.observers);
+  }
+}
+
+export function wordMembers(voters: readonly number[], observers: readonly number[]): Wording {
+  const others = observers.length === 0 ? "" : `; observers ${observers.join(", ")}`;
+  return ["plain", `The members have changed: voters ${voters.join(", ")}${others}`];
+}
+
+function countOf(count: number, one: string): string {
+  return `${formatCount(count)} ${one}${count === 1 ? "" : "s"}`;
+}

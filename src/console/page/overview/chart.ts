@@ -1,0 +1,93 @@
+/** Draws lines over time with uPlot. The page loads this file only when it shows a plot. */
+import uPlot from "uplot";
+import type { Line, Plots } from "../../api/overview.ts";
+
+export interface ChartOptions {
+  readonly lines: number;
+  readonly format: (value: number) => string;
+  /** Whether the axis has only whole numbers. */
+  readonly isWhole: boolean;
+  /** Gets the step under the pointer, or null. */
+  readonly onPoint: (step: number | null) => void;
+}
+
+export interface Chart {
+  readonly show: (time: Pick<Plots, "fromMs" | "stepMs">, lines: readonly Line[]) => void;
+  readonly destroy: () => void;
+}
+
+const FONT = '11px system-ui, "Liberation Sans", sans-serif';
+const WHOLE_STEPS = [0, 1, 2, 3, 4, 5, 6].flatMap((power) => [1, 2, 5].map((n) => n * 10 ** power));
+
+/** Draws into the `.overview-canvas` of a figure, in the colours of the figure's swatches. */
+export function createChart(figure: HTMLElement, options: ChartOptions): Chart {
+  const area = figure.querySelector<HTMLElement>(".overview-canvas")!;
+  const size = () => ({ width: area.clientWidth, height: area.clientHeight });
+  const plot = new uPlot({ ...size(), ...describeChart(figure, area, options) }, [[]], area);
+  const redraw = (): void => plot.redraw(false);
+  const resizes = new ResizeObserver(() => plot.setSize(size()));
+  const themes = new MutationObserver(redraw);
+  const dark = matchMedia("(prefers-color-scheme: dark)");
+  resizes.observe(area);
+  themes.observe(document.documentElement, { attributeFilter: ["data-theme"] });
+  dark.addEventListener("change", redraw);
+  return {
+    show: ({ fromMs, stepMs }, lines) => {
+      if (lines.length !== options.lines) return;
+      const seconds = lines[0]?.values.map((_, step) => (fromMs + step * stepMs) / 1000) ?? [];
+      plot.setData([seconds, ...lines.map(({ values }) => [...values])]);
+    },
+    destroy: () => {
+      resizes.disconnect();
+      themes.disconnect();
+      dark.removeEventListener("change", redraw);
+      plot.destroy();
+    },
+  };
+}
+
+function describeChart(
+  figure: HTMLElement,
+  area: HTMLElement,
+  { lines, format, isWhole, onPoint }: ChartOptions,
+): Omit<uPlot.Options, "width" | "height"> {
+  // A canvas knows no CSS variables, so each drawing reads the colours from the page.
+  const swatches = figure.getElementsByClassName("overview-swatch");
+  const axis = { font: FONT, stroke: () => getComputedStyle(area).color, ticks: { show: false } };
+  const grid = { width: 1, stroke: () => getComputedStyle(area).borderTopColor };
+  const series = Array.from({ length: lines }, (_, index): uPlot.Series => {
+    const stroke = () => getComputedStyle(swatches[index] ?? area).color;
+    return { stroke, width: 1.5, points: { show: false, filter: lonely, size: 3, fill: stroke } };
+  });
+  return {
+    padding: [8, 4, 0, 0],
+    legend: { show: false },
+    cursor: { y: false, drag: { x: false }, points: { show: false } },
+    scales: { y: { range: (_, _min, max: number | null) => [0, Math.max(1, (max ?? 0) * 1.1)] } },
+    series: [{}, ...series],
+    axes: [
+      { ...axis, size: 22, space: 80, grid: { show: false }, values: formatTimes },
+      {
+        ...axis,
+        size: 52,
+        space: 28,
+        grid,
+        ...(isWhole && { incrs: WHOLE_STEPS }),
+        values: (_, marks) => marks.map((mark) => (mark === 0 ? "0" : format(mark))),
+      },
+    ],
+    hooks: { setCursor: [({ cursor }) => onPoint(cursor.idx ?? null)] },
+  };
+}
+
+/** Returns the steps between two gaps. No line shows them, so they get a point. */
+function lonely({ data }: uPlot, series: number): number[] {
+  const values = Array.from(data[series] ?? []);
+  const has = (step: number): boolean => typeof values[step] === "number";
+  return [...values.keys()].filter((step) => has(step) && !has(step - 1) && !has(step + 1));
+}
+
+function formatTimes(_: uPlot, seconds: number[]): string[] {
+  const timeStyle = seconds.every((second) => second % 60 === 0) ? "short" : "medium";
+  return seconds.map((it) => new Date(it * 1000).toLocaleTimeString(undefined, { timeStyle }));
+}

@@ -1,0 +1,79 @@
+/** Moves the leadership to the member that the user chooses and confirms. */
+import type { JSX } from "preact";
+import { useState } from "preact/hooks";
+import type { HandOverChoice, OverviewView } from "../../api/overview.ts";
+import { Button } from "../kit/button.tsx";
+import { Dialog } from "../kit/dialog.tsx";
+import { Problem, announce, isUnknown } from "../kit/text.tsx";
+import { useAction } from "../kit/use-action.ts";
+
+interface Props {
+  readonly offer: OverviewView["handOver"];
+  readonly onDone: () => void;
+}
+
+export function HandOver({ offer, onDone }: Props): JSX.Element {
+  // The dialog keeps the choice that it was opened with, so that nothing changes under a click.
+  const [choice, setChoice] = useState<HandOverChoice | null>(null);
+  const close = (): void => {
+    setChoice(null);
+    onDone();
+  };
+  return (
+    <>
+      <Button
+        needs="edit"
+        blockedBy={isUnknown(offer) ? offer.unknown : null}
+        onClick={() => setChoice(isUnknown(offer) ? null : offer)}
+      >
+        Hand over…
+      </Button>
+      {choice && <Confirmation choice={choice} onClose={close} />}
+    </>
+  );
+}
+
+function Confirmation(props: { choice: HandOverChoice; onClose: () => void }): JSX.Element {
+  const { leader, targets } = props.choice;
+  const [target, setTarget] = useState(targets.find((it) => it.hindrance === null)?.id ?? leader);
+  const { run, isRunning, failure } = useAction("handOver");
+  const handOver = async (): Promise<void> => {
+    const done = await run({ leader, target });
+    if (done === undefined) return;
+    announce(`Server ${done.leader} leads now`);
+    props.onClose();
+  };
+  return (
+    <Dialog
+      title="Hand over the leadership"
+      onClose={props.onClose}
+      onSubmit={() => void handOver()}
+      actions={
+        <Button look="primary" blockedBy={isRunning ? "Handing over" : null}>
+          Hand over to server {target}
+        </Button>
+      }
+    >
+      <p>
+        Server {leader} stops leading, and follows. Requests wait for a moment. Sessions and watches
+        stay.
+      </p>
+      <fieldset class="overview-targets">
+        <legend>New leader</legend>
+        {targets.map(({ id, hindrance }) => (
+          <label key={id}>
+            <input
+              type="radio"
+              name="target"
+              checked={id === target}
+              disabled={hindrance !== null}
+              onChange={() => setTarget(id)}
+            />
+            Server {id} {hindrance !== null && <span class="unknown">{hindrance}</span>}
+          </label>
+        ))}
+      </fieldset>
+      <Problem of={failure} />
+    </Dialog>
+  );
+}

@@ -1,0 +1,88 @@
+/** The members with their roles, figures and problems. On a phone, each row becomes a block. */
+import type { JSX } from "preact";
+import { formatCount, formatDuration } from "../../../base/index.ts";
+import type { MemberView, OverviewView } from "../../api/overview.ts";
+import { Plain } from "../kit/text.tsx";
+import { Swatch } from "./swatch.tsx";
+
+const columns = [
+  ["lag", "Lag", "Transactions of the leader that the member lacks", formatCount],
+  [
+    "syncMs",
+    "Sync time",
+    "Mean time to write the log to the disk, since the start",
+    formatDuration,
+  ],
+  ["clients", "Clients", "Connections of clients", formatCount],
+] as const;
+
+export function MemberTable({ view }: { readonly view: OverviewView }): JSX.Element {
+  return (
+    <>
+      <table class="overview-members">
+        <thead>
+          <tr>
+            <th>Member</th>
+            <th>Role</th>
+            <th>State</th>
+            {columns.map(([, label, meaning]) => (
+              <th class="number" title={meaning}>
+                {label}
+              </th>
+            ))}
+            <th>Version</th>
+          </tr>
+        </thead>
+        <tbody>
+          {view.members.map((member, index) => (
+            <Row key={member.name} member={member} index={index} />
+          ))}
+        </tbody>
+      </table>
+      {view.unknown.map((gap) => (
+        <p class="unknown">
+          Not known: <Plain text={gap} />.
+        </p>
+      ))}
+    </>
+  );
+}
+
+function Row({ member, index }: { member: MemberView; index: number }): JSX.Element {
+  const { id, name, title, role, problem, detail, version } = member;
+  const none = <span class="weak">–</span>;
+  return (
+    <tr class={role === null ? "overview-out" : undefined}>
+      <th scope="row">
+        <Swatch index={index} />
+        <Plain text={title} />{" "}
+        {id !== null && (
+          <span class="weak mono">
+            <Plain text={name} />
+          </span>
+        )}
+      </th>
+      <td>{role === "leader" ? <span class="badge accent">leader</span> : (role ?? none)}</td>
+      <td class="overview-problem">
+        <span class={`badge ${problem === null ? "good" : "bad"}`}>{problem ?? "well"}</span>{" "}
+        {detail !== null && (
+          <span class="weak">
+            <Plain text={detail} />
+          </span>
+        )}
+      </td>
+      {columns.map(([field, label, , format]) => {
+        const value = member[field];
+        return (
+          <td class="number" data-label={label}>
+            {value === null ? none : format(value)}
+          </td>
+        );
+      })}
+      <td data-label="Version">
+        {/* Apache's version ends with the hash of a commit. */}
+        {version === null ? none : <Plain text={version.replace(/-[\da-f]{40}$/u, "")} />}
+      </td>
+    </tr>
+  );
+}

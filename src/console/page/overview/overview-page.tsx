@@ -1,0 +1,78 @@
+/** The first page: is the ensemble well, what has happened, and what is to be done. */
+import type { JSX } from "preact";
+import { useState } from "preact/hooks";
+import type { OverviewView } from "../../api/overview.ts";
+import { Plain, Problem, Time } from "../kit/text.tsx";
+import { useCall } from "../kit/use-call.ts";
+import { EventSection } from "./event-section.tsx";
+import { HandOver } from "./hand-over.tsx";
+import { MemberTable } from "./member-table.tsx";
+import { PlotSection } from "./plot-section.tsx";
+
+const EVENTS_AT_FIRST = 8;
+const EVENTS_MORE = 50;
+
+const states = {
+  well: ["good", "Well"],
+  degraded: ["warn", "Degraded"],
+  down: ["bad", "Down"],
+} as const;
+
+export function OverviewPage(): JSX.Element {
+  const [events, setEvents] = useState(EVENTS_AT_FIRST);
+  const { result: view, failure, reload } = useCall("overview", { events }, { everyMs: 1000 });
+  if (view === undefined) {
+    return failure ? <Problem of={failure} /> : <p class="card weak">Asking the servers…</p>;
+  }
+  const [tone, word] = failure ? ["", "Unknown"] : states[view.state];
+  return (
+    <div class={`overview stack ${failure ? "overview-stale" : ""}`}>
+      <Problem of={failure} />
+      <section class="card stack" aria-label="State">
+        <p class="overview-state" role="status">
+          <strong class={`note ${tone}`}>{word}</strong>{" "}
+          {failure ? (
+            <span>
+              This page shows the state of <Time ms={view.atMs} />.
+            </span>
+          ) : (
+            <span>The ensemble {view.reason}.</span>
+          )}
+        </p>
+        {!failure && view.next.length > 0 && <NextSteps steps={view.next} />}
+      </section>
+      <section class="card stack" aria-label="Members">
+        <div class="row">
+          <h2 class="grow">Members</h2>
+          <HandOver offer={view.handOver} onDone={reload} />
+        </div>
+        <MemberTable view={view} />
+      </section>
+      <div class="overview-past">
+        <PlotSection plots={view.plots} members={view.members} />
+        <EventSection view={view} onMore={() => setEvents(events + EVENTS_MORE)} />
+      </div>
+    </div>
+  );
+}
+
+function NextSteps({ steps }: { readonly steps: OverviewView["next"] }): JSX.Element {
+  // A step has its commands in quotes.
+  const partsOf = (step: string) =>
+    `${step.charAt(0).toUpperCase()}${step.slice(1)}.`.split(/(?<= )'([^']+)'/u);
+  return (
+    <div class="overview-next">
+      <h2>What to do next</h2>
+      <ol>
+        {steps.map((step) => (
+          <li key={step}>
+            {partsOf(step).map((text, index) => {
+              const part = <Plain text={text} />;
+              return index % 2 === 0 ? part : <code>{part}</code>;
+            })}
+          </li>
+        ))}
+      </ol>
+    </div>
+  );
+}

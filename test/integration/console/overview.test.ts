@@ -1,0 +1,216 @@
+/** The page Overview in Chromium, on three real servers. Each test leaves them to the next one. */
+import { appendFile } from "node:fs/promises";
+import { setTimeout as delay } from "node:timers/promises";
+import type { Page } from "playwright-core";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+import type { EnsembleClient } from "../../../src/client/index.ts";
+import { findFreePorts } from "../../compat/support/ports.ts";
+import { connect } from "../../support/strict-client.ts";
+import { TestEnsemble } from "../support/test-ensemble.ts";
+import {
+  PHONE,
+  describeInBrowser,
+  expectAccessible,
+  expectText,
+  openPage,
+  takePicture,
+} from "./support/browser.ts";
+import { ConsoleProcess } from "./support/console-process.ts";
+
+const patient = { timeout: 45_000, interval: 200 };
+
+const region = (page: Page, name: string) => page.getByRole("region", { name });
+const row = (page: Page, id: number) => page.getByRole("row", { name: `Server ${id} ` });
+const measured = (values: readonly (number | null)[] = []) => values.filter(Boolean).length;
+
+/** Returns the picture of the first plot. */
+const drawing = (page: Page) => page.evaluate("document.querySelector('canvas')?.toDataURL()");
+
+/** Counts the pixels of the first plot that have the colour of the first member. */
+const inkOf = (page: Page) =>
+  page.evaluate<number>(`(() => {
+    const canvas = document.querySelector("canvas");
+    if (canvas === null) return 0;
+    const colour = getComputedStyle(document.querySelector(".overview-swatch")).color;
+    const wanted = colour.match(/\\d+/g);
+    const { data } = canvas.getContext("2d").getImageData(0, 0, canvas.width, canvas.height);
+    const isNear = (at) => wanted.every((part, index) => Math.abs(data[at + index] - part) < 4);
+    return data.filter((_, at) => at % 4 === 0 && isNear(at)).length;
+  })()`);
+
+describeInBrowser("the overview", () => {
+  let ensemble: TestEnsemble;
+  let adminPorts: number[];
+  let site: ConsoleProcess;
+  let clients: EnsembleClient[];
+  let load: Promise<unknown>;
+  let isLoading = true;
+
+  const ask = async (id: number, command: string, init?: RequestInit) => {
+    const response = await fetch(
+      `http://127.0.0.1:${adminPorts[id - 1]}/commands/${command}`,
+      init,
+    );
+    return { status: response.status, ...((await response.json()) as object) };
+  };
+  const view = (of = site) => of.call("overview", { events: 1000 });
+
+  /** Works until the tests end it, or for five minutes. */
+  const work = async (client: EnsembleClient, index: number): Promise<void> => {
+    const path = await client.create(`/orders-${index}`, "");
+    for (let round = 0; isLoading && round < 3000; round++) {
+      const reads = Array.from({ length: 4 + 5 * index }, () => client.getData(path));
+      await Promise.allSettled([client.setData(path, "top secret"), ...reads, delay(100)]);
+    }
+  };
+
+  beforeAll(async () => {
+    // No election starts by itself, however busy the machine is.
+    const config = { syncLimit: 600, initLimit: 600, "admin.enableServer": true };
+    ensemble = await TestEnsemble.layOut(3, { ...config, maxSessionTimeout: 120_000 }, []);
+    adminPorts = await findFreePorts(3);
+    for (const id of ensemble.ids) {
+      await appendFile(ensemble.member(id).zooCfgPath, `admin.serverPort=${adminPorts[id - 1]}\n`);
+      await ensemble.startServer(id);
+    }
+    site = await ConsoleProcess.start(ensemble.connectString());
+    await ensemble.whenLed(ensemble.ids, 90_000);
+    await ensemble.whenServing();
+    clients = await Promise.all(ensemble.ids.map((id) => connect(ensemble.connectString([id]))));
+    load = Promise.all(clients.map(work));
+  });
+
+  afterAll(async () => {
+    isLoading = false;
+    await site.stop();
+    await ensemble.dispose();
+  });
+
+  test("the plots have a past at first sight, and move in both themes", async () => {
+    const writes = async () => {
+      const samples = (await ask(1, "samples")) as { write_p99_ms?: (number | null)[] };
+      return measured(samples.write_p99_ms);
+    };
+    await expect.poll(writes, patient).toBeGreaterThanOrEqual(3);
+    const { lines, missing } = (await view()).plots;
+    expect(missing).toEqual([]);
+    for (const [first] of [lines.requests, lines.writeMs, lines.syncMs]) {
+      expect(measured(first?.values)).toBeGreaterThanOrEqual(2);
+      // The server did not run a minute ago, or did not serve yet.
+      expect(first?.values.length).toBeGreaterThanOrEqual(60);
+    }
+    const page = await openPage(site, "/");
+    await expectText(region(page, "State"), /Well\s+The ensemble serves: 3 of 3 voters/u);
+    await expectText(
+      row(page, await ensemble.whenLed()),
+      /leader\s+well\s+0\s+[\d.]+ m?s\s+1\s+3\./u,
+    );
+    await expectText(page.getByRole("figure", { name: "Requests" }), /Server 1\s+[1-9]/u);
+    for (const colorScheme of ["dark", "light"] as const) {
+      await page.emulateMedia({ colorScheme });
+      await expect.poll(() => inkOf(page), patient).toBeGreaterThan(0);
+    }
+    const before = await drawing(page);
+    await expect.poll(() => drawing(page), patient).not.toBe(before);
+    await expectAccessible(page);
+  });
+
+  test("the admin commands refuse bad numbers, and name changed keys without values", async () => {
+    for (const command of ["samples?seconds=901", "samples?seconds=0", "events?after=-1"]) {
+      expect(await ask(1, command)).toMatchObject({
+        status: 400,
+        error: expect.stringContaining("must be") as unknown,
+      });
+    }
+    const { last } = (await ask(1, "events")) as { last?: number };
+    await appendFile(ensemble.member(1).zooCfgPath, "maxClientCnxns=4321\n");
+    await ask(1, "reload", { method: "POST", headers: { authorization: "ip" } });
+    const { events } = (await ask(1, `events?after=${last}`)) as { events?: { kind: string }[] };
+    expect(events?.map(({ kind }) => kind)).not.toContain("started");
+    expect(events?.find(({ kind }) => kind === "settings")).toEqual({
+      id: expect.any(Number) as unknown,
+      time_ms: expect.any(Number) as unknown,
+      kind: "settings",
+      applied: ["maxClientCnxns"],
+      awaiting_restart: [],
+    });
+  });
+
+  test("the leadership goes to the chosen member, after a confirmation", async () => {
+    const leader = await ensemble.whenLed();
+    const [other, target] = (await ensemble.followers()) as [number, number];
+    const page = await openPage(site, "/");
+    await page.getByRole("button", { name: "Hand over…" }).click();
+    await page.getByRole("radio", { name: `Server ${target}` }).check();
+    await expectAccessible(page);
+    expect(await ensemble.whenLed()).toBe(leader);
+    await page.getByRole("button", { name: `Hand over to server ${target}` }).click();
+    await expectText(row(page, target), "leader");
+    expect(await ensemble.whenLed()).toBe(target);
+    const moved = `ada has moved the leadership from server ${leader} to ${target}`;
+    await expectText(region(page, "Events"), moved);
+    await expectText(region(page, "State"), "Well");
+    await takePicture(page, "overview");
+    await expect(site.call("handOver", { leader, target: other })).rejects.toMatchObject({
+      code: "conflict",
+      message: `Server ${target} leads now, not server ${leader}`,
+    });
+    await expect(site.call("handOver", { leader: target, target: 9 })).rejects.toMatchObject({
+      code: "notFound",
+    });
+    isLoading = false;
+    await load;
+    await Promise.all(clients.map((client) => client.close()));
+  });
+
+  test("a frozen member has its own row, and the others stay current", async () => {
+    const hasty = await ConsoleProcess.start(ensemble.connectString(), "-t", "1000");
+    onTestFinished(() => hasty.stop());
+    const [frozen, other] = (await ensemble.followers()) as [number, number];
+    const rowOf = async (id: number) => (await view(hasty)).members[id - 1];
+    await expect.poll(() => rowOf(frozen), patient).toMatchObject({ id: frozen, problem: null });
+    await ensemble.pause(frozen);
+    onTestFinished(() => ensemble.resume(frozen));
+    await expect.poll(() => rowOf(frozen), patient).toMatchObject({ problem: "frozen" });
+    const client = await connect(ensemble.connectString([other]));
+    await expect.poll(() => rowOf(other), patient).toMatchObject({ problem: null, clients: 1 });
+    await client.close();
+  });
+
+  test("a phone shows a killed leader, its return, and the end of all servers", async () => {
+    const page = await openPage(site, "/", PHONE);
+    const [state, events] = [region(page, "State"), region(page, "Events")];
+    await expectText(state, "Well");
+    await page.getByRole("button", { name: "Show older events" }).click();
+    const [killed, rest] = [await ensemble.whenLed(), await ensemble.followers()];
+    await ensemble.kill(killed);
+    const leader = await ensemble.whenLed(rest);
+    await expectText(state, /Degraded.*2 of 3 voters are in sync: one more failure stops it/su);
+    await expectText(state, new RegExp(`What to do next\\s+Start server ${killed} `, "u"));
+    await expectText(row(page, killed), "not running");
+    await expectText(row(page, leader), "leader");
+    await expectText(events, `Server ${killed}: not running`);
+    await expectText(events, `Server ${leader} has no leader, and begins an election`);
+    await expectText(events, new RegExp(`Server ${leader} leads, in epoch [3-9]`, "u"));
+    await expectAccessible(page);
+
+    await ensemble.startServer(killed);
+    await expectText(events, `Server ${killed} is back`);
+    await expectText(
+      events,
+      new RegExp(`Server ${killed} has started.*${killed} has started`, "su"),
+    );
+    await ensemble.kill(killed, leader);
+    await expectText(state, /Down.*it has no leader, and 1 of 3 servers answers/su);
+    await ensemble.kill(...rest.filter((id) => id !== leader));
+    await expectText(state, /Down.*no server answers/su);
+    const last = await view();
+    for (const { values } of last.plots.lines.writeMs) expect(measured(values)).toBeGreaterThan(0);
+    expect(JSON.stringify(last)).not.toContain("top secret");
+    await expectAccessible(page);
+
+    await site.stop();
+    await expectText(state, /Unknown\s+This page shows the state of/u);
+    await expectAccessible(page);
+  });
+});
