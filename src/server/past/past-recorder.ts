@@ -76,7 +76,8 @@ export class PastRecorder {
     [this.#last, this.#lastMs] = [now, nowMs];
     for (const event of [...changesOf(before, now), ...this.#counts(now)]) events.add(event);
     const wasReset = now.requests < before.requests || now.syncCount < before.syncCount;
-    if (!now.isServing || wasReset || passedMs > INTERVAL_MS_MAX) return;
+    const hasServed = now.isServing || now.requests > before.requests;
+    if (!hasServed || wasReset || passedMs > INTERVAL_MS_MAX) return;
     samples.put(Math.floor((clock.wallMs() + 50) / 1000) - 1, {
       requests: Math.round(((now.requests - before.requests) * 1000) / passedMs),
       write_p99_ms: now.writeMs.quantileSince(before.writeMs, 0.99),
