@@ -1,5 +1,6 @@
 /** Finds the members that can take over the leadership, and hands it over. */
 import { adminOf, describeProblem, reportOf } from "../../survey/index.ts";
+import type { AdminAddress, AskOptions } from "../../survey/index.ts";
 import { postAdmin } from "../admin-access.ts";
 import type { Unknown } from "../api/call.ts";
 import type { HandOverChoice } from "../api/overview.ts";
@@ -38,19 +39,24 @@ export async function handOver(
   context: Context,
 ): Promise<{ readonly leader: number }> {
   const lookout = context.site.part(Lookout);
-  lookout.expire();
-  const sight = await lookout.look();
+  const answer = await lookout.change((sight) => {
+    const admin = findAdmin(sight, leader, context.site.options.target.options);
+    return postAdmin(context, admin, "transfer_leadership", { target: String(target) });
+  });
+  const next = Number(answer["leader_id"]);
+  const text = `${context.caller.name} has handed over from server ${leader} to ${next}`;
+  lookout.events.add("", context.site.options.clock.wallMs(), ["plain", text]);
+  return { leader: next };
+}
+
+/** @throws ConsoleError if the server cannot hand over, or does not lead any more. */
+function findAdmin(sight: Sight, leader: number, options: AskOptions): AdminAddress {
   const offer = offerHandOver(sight);
   if ("unknown" in offer) throw new ConsoleError("conflict", offer.unknown);
   if (offer.leader !== leader) {
     throw new ConsoleError("conflict", `Server ${offer.leader} leads now, not server ${leader}`);
   }
+  // The offer exists only if this member has answered at its admin port.
   const look = sight.looks.find(({ member }) => member.id === leader)!;
-  const admin = adminOf(look.member, reportOf(look)!, context.site.options.target.options)!;
-  const answer = await postAdmin(context, admin, "transfer_leadership", { target: String(target) });
-  lookout.expire();
-  const next = Number(answer["leader_id"]);
-  const text = `${context.caller.name} has moved the leadership from server ${leader} to ${next}`;
-  lookout.events.add("", context.site.options.clock.wallMs(), ["plain", text]);
-  return { leader: next };
+  return adminOf(look.member, reportOf(look)!, options)!;
 }

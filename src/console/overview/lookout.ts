@@ -32,6 +32,7 @@ export class Lookout {
   #search: Promise<Members> | undefined;
   #last: Sight | undefined;
   #freshUntilMs = -Infinity;
+  #changes = 0;
   #looking: Promise<Sight> | undefined;
 
   constructor(site: Site) {
@@ -40,14 +41,25 @@ export class Lookout {
 
   async look(): Promise<Sight> {
     const isFresh = this.#options.clock.monotonicMs() < this.#freshUntilMs;
-    if (this.#last !== undefined && isFresh) return this.#last;
+    if (this.#last !== undefined && (isFresh || this.#changes > 0)) return this.#last;
     this.#looking ??= this.#lookAgain().finally(() => (this.#looking = undefined));
     return this.#looking;
   }
 
-  /** Makes the next look a new one. */
-  expire(): void {
+  /**
+   * Runs a change on the basis of a new look. Meanwhile all pages keep that look, because the
+   * moment without a leader in a planned hand-over is no outage.
+   */
+  async change<Result>(work: (sight: Sight) => Promise<Result>): Promise<Result> {
     this.#freshUntilMs = -Infinity;
+    const sight = await this.look();
+    this.#changes += 1;
+    try {
+      return await work(sight);
+    } finally {
+      this.#changes -= 1;
+      this.#freshUntilMs = -Infinity;
+    }
   }
 
   async #lookAgain(): Promise<Sight> {

@@ -25,6 +25,8 @@ const toldEvents = v.object({
   events: v.array(v.looseObject({ time_ms: v.number() })),
 });
 
+const APACHE = "Apache ZooKeeper keeps no past";
+
 /** An admin port that drops packets would slow every look. */
 const RETRY_MS = 10_000;
 /** Looks that are further apart leave a gap. */
@@ -36,7 +38,7 @@ type Ask = <Told>(command: string, schema: v.GenericSchema<unknown, Told>) => Pr
 
 export class MemberPast {
   readonly samples = new MemberSamples();
-  /** Why the member does not tell its past; null if it does, or has never answered. */
+  /** Why the member does not tell its past; null if it does, or does not answer. */
   hindrance: string | null = null;
   readonly #clock: Clock;
   readonly #events: EventList;
@@ -57,6 +59,8 @@ export class MemberPast {
     const [before, { monitor }] = [this.#reading, look];
     this.#reading = report && monitor ? { atMs, report, monitor } : undefined;
     if (report === undefined) {
+      // The admin port of a stopped server has no fault of its own.
+      if (this.hindrance !== APACHE) this.hindrance = null;
       this.#retryAtMs = -Infinity;
       return false;
     }
@@ -68,7 +72,7 @@ export class MemberPast {
       this.#retryAtMs = this.#clock.monotonicMs() + RETRY_MS;
       return null;
     };
-    if (!report.hasDetails) this.hindrance = "Apache ZooKeeper keeps no past";
+    if (!report.hasDetails) this.hindrance = APACHE;
     const isDue = report.hasDetails && this.#clock.monotonicMs() >= this.#retryAtMs;
     if (isDue && (await this.#fetch(ask, look.member.name, report.id))) return true;
     if (before && this.#reading) this.#compare(before, this.#reading);

@@ -14,7 +14,7 @@ export interface Steps {
 
 /** A plot is a few hundred pixels wide. */
 const STEPS_MAX = 180;
-const SPAN_SECONDS_MIN = 60;
+const SPAN_SECONDS_MIN = 15;
 const NOW_SECONDS = 5;
 
 const mean = (values: number[]): number => values.reduce((sum, it) => sum + it) / values.length;
@@ -54,7 +54,7 @@ export class MemberSamples {
 }
 
 /**
- * Returns the steps that cover the known past, but at least a minute. They begin at a multiple of
+ * Returns the steps that cover the known past, up to 15 minutes. They begin at a multiple of
  * their length, so that a point keeps its value while the plot moves.
  */
 export function stepsFor(firstSecond: number, nowSecond: number): Steps {

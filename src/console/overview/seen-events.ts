@@ -1,8 +1,20 @@
 /** Finds the events that show between two looks at an ensemble. No I/O. */
 import { describeProblem } from "../../survey/index.ts";
-import type { MemberStatus, Status } from "../../survey/index.ts";
+import type { MemberStatus, Problem, Status } from "../../survey/index.ts";
 import { wordMembers } from "./server-events.ts";
 import type { Wording } from "./server-events.ts";
+
+/** The problems of a member that gives no answer. */
+const absences: ReadonlySet<Problem | null | undefined> = new Set<Problem>([
+  "connectionRefused",
+  "silent",
+  "unreachable",
+  "unknownHost",
+  "tlsFailed",
+  "closed",
+  "badAnswer",
+  "recovering",
+]);
 
 export function titleOf({ id, name }: Pick<MemberStatus, "id" | "name">): string {
   return id === null ? name : `Server ${id}`;
@@ -29,10 +41,8 @@ function* compareMember(was: MemberStatus, is: MemberStatus, tells: boolean): Ge
   const who = titleOf(is);
   // Under load, a member falls behind and catches up all the time.
   const [had, has] = [was, is].map(({ problem }) => (problem === "behind" ? null : problem));
+  if (absences.has(had) && !absences.has(has)) yield ["good", `${who} is back`];
   if (has && has !== had && !tells) yield ["bad", `${who}: ${describeProblem(has)}`];
-  if (had && was.role === null && is.role !== null && had !== "lookingForLeader") {
-    yield ["good", `${who} is back`];
-  }
   if (tells || is.role === null) return;
   // A new epoch shows an election that has passed between the looks.
   const isElected = is.role === "leader" && epochOf(was) !== epochOf(is);

@@ -46,11 +46,14 @@ export function wordEvent(told: unknown, id: number | null): Wording | null {
       return ["plain", `${who} has started`];
     case "looking":
       if (event.hand_over) return ["plain", "The leadership is being handed over"];
-      return ["warn", `${who} has no leader, and begins an election`];
+      return ["warn", `${who} begins an election`];
     case "serving":
       if (id === null) return ["good", `${who} serves`];
       if (event.role === "leader") return ["good", `${who} leads, in epoch ${event.epoch}`];
-      return ["plain", `${who} is ${event.role} of server ${event.leader_id}`];
+      return [
+        "plain",
+        `${who} ${event.role === "observer" ? "observes" : "follows"} server ${event.leader_id}`,
+      ];
     case "learner_lost": {
       const cause = causes.get(event.cause) ?? event.cause;
       return ["warn", `${who} has lost server ${event.learner_id}: ${cause}`];

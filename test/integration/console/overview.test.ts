@@ -73,11 +73,11 @@ describeInBrowser("the overview", () => {
       await appendFile(ensemble.member(id).zooCfgPath, `admin.serverPort=${adminPorts[id - 1]}\n`);
       await ensemble.startServer(id);
     }
-    site = await ConsoleProcess.start(ensemble.connectString());
     await ensemble.whenLed(ensemble.ids, 90_000);
     await ensemble.whenServing();
     clients = await Promise.all(ensemble.ids.map((id) => connect(ensemble.connectString([id]))));
     load = Promise.all(clients.map(work));
+    site = await ConsoleProcess.start(ensemble.connectString());
   });
 
   afterAll(async () => {
@@ -96,8 +96,6 @@ describeInBrowser("the overview", () => {
     expect(missing).toEqual([]);
     for (const [first] of [lines.requests, lines.writeMs, lines.syncMs]) {
       expect(measured(first?.values)).toBeGreaterThanOrEqual(2);
-      // The server did not run a minute ago, or did not serve yet.
-      expect(first?.values.length).toBeGreaterThanOrEqual(60);
     }
     const page = await openPage(site, "/");
     await expectText(region(page, "State"), /Well\s+The ensemble serves: 3 of 3 voters/u);
@@ -147,7 +145,7 @@ describeInBrowser("the overview", () => {
     await page.getByRole("button", { name: `Hand over to server ${target}` }).click();
     await expectText(row(page, target), "leader");
     expect(await ensemble.whenLed()).toBe(target);
-    const moved = `ada has moved the leadership from server ${leader} to ${target}`;
+    const moved = `ada has handed over from server ${leader} to ${target}`;
     await expectText(region(page, "Events"), moved);
     await expectText(region(page, "State"), "Well");
     await takePicture(page, "overview");
@@ -190,16 +188,16 @@ describeInBrowser("the overview", () => {
     await expectText(row(page, killed), "not running");
     await expectText(row(page, leader), "leader");
     await expectText(events, `Server ${killed}: not running`);
-    await expectText(events, `Server ${leader} has no leader, and begins an election`);
+    await expectText(events, `Server ${leader} begins an election`);
     await expectText(events, new RegExp(`Server ${leader} leads, in epoch [3-9]`, "u"));
     await expectAccessible(page);
 
     await ensemble.startServer(killed);
     await expectText(events, `Server ${killed} is back`);
-    await expectText(
-      events,
-      new RegExp(`Server ${killed} has started.*${killed} has started`, "su"),
-    );
+    const starts = async () => {
+      return (await view()).events.filter(({ text }) => text === `Server ${killed} has started`);
+    };
+    await expect.poll(starts, patient).toHaveLength(2);
     await ensemble.kill(killed, leader);
     await expectText(state, /Down.*it has no leader, and 1 of 3 servers answers/su);
     await ensemble.kill(...rest.filter((id) => id !== leader));

@@ -55,6 +55,8 @@ function describeChart(
   const swatches = figure.getElementsByClassName("overview-swatch");
   const axis = { font: FONT, stroke: () => getComputedStyle(area).color, ticks: { show: false } };
   const grid = { width: 1, stroke: () => getComputedStyle(area).borderTopColor };
+  // A single request must not look like a storm.
+  const topMin = isWhole ? 10 : 1;
   const series = Array.from({ length: lines }, (_, index): uPlot.Series => {
     const stroke = () => getComputedStyle(swatches[index] ?? area).color;
     return { stroke, width: 1.5, points: { show: false, filter: lonely, size: 3, fill: stroke } };
@@ -63,7 +65,9 @@ function describeChart(
     padding: [8, 4, 0, 0],
     legend: { show: false },
     cursor: { y: false, drag: { x: false }, points: { show: false } },
-    scales: { y: { range: (_, _min, max: number | null) => [0, Math.max(1, (max ?? 0) * 1.1)] } },
+    scales: {
+      y: { range: (_, _min, max: number | null) => [0, Math.max(topMin, (max ?? 0) * 1.1)] },
+    },
     series: [{}, ...series],
     axes: [
       { ...axis, size: 22, space: 80, grid: { show: false }, values: formatTimes },

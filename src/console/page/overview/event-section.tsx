@@ -2,7 +2,7 @@
 import type { JSX } from "preact";
 import type { OverviewView } from "../../api/overview.ts";
 import { Button } from "../kit/button.tsx";
-import { Plain, Time } from "../kit/text.tsx";
+import { Plain } from "../kit/text.tsx";
 
 interface Props {
   readonly view: Pick<OverviewView, "events" | "hasMoreEvents">;
@@ -19,15 +19,29 @@ export function EventSection({ view, onMore }: Props): JSX.Element {
         <ol class="overview-events">
           {view.events.map(({ id, ms, tone, text }) => (
             <li key={id} data-tone={tone}>
+              <Moment date={new Date(ms)} />
               <Plain text={text} />
-              <span class="weak">
-                <Time ms={ms} />
-              </span>
             </li>
           ))}
         </ol>
       )}
       {view.hasMoreEvents && <Button onClick={onMore}>Show older events</Button>}
     </section>
+  );
+}
+
+/** Shows the time of day, and the day unless it is today. */
+function Moment({ date }: { readonly date: Date }): JSX.Element {
+  const isToday = date.toDateString() === new Date().toDateString();
+  return (
+    <time class="weak" dateTime={date.toISOString()} title={date.toISOString()}>
+      {!isToday && (
+        <>
+          {date.toLocaleDateString(undefined, { day: "numeric", month: "short" })}
+          <br />
+        </>
+      )}
+      {date.toLocaleTimeString()}
+    </time>
   );
 }

@@ -1,6 +1,6 @@
 /** The first page: is the ensemble well, what has happened, and what is to be done. */
 import type { JSX } from "preact";
-import { useState } from "preact/hooks";
+import { useEffect, useState } from "preact/hooks";
 import type { OverviewView } from "../../api/overview.ts";
 import { Plain, Problem, Time } from "../kit/text.tsx";
 import { useCall } from "../kit/use-call.ts";
@@ -9,8 +9,10 @@ import { HandOver } from "./hand-over.tsx";
 import { MemberTable } from "./member-table.tsx";
 import { PlotSection } from "./plot-section.tsx";
 
-const EVENTS_AT_FIRST = 8;
+const EVENTS_AT_FIRST = 10;
 const EVENTS_MORE = 50;
+/** A look takes a few seconds at most, so a longer silence means that the network hangs. */
+const STALE_AFTER_MS = 15_000;
 
 const states = {
   well: ["good", "Well"],
@@ -21,17 +23,18 @@ const states = {
 export function OverviewPage(): JSX.Element {
   const [events, setEvents] = useState(EVENTS_AT_FIRST);
   const { result: view, failure, reload } = useCall("overview", { events }, { everyMs: 1000 });
+  const isStale = useIsOld(view) || failure !== undefined;
   if (view === undefined) {
     return failure ? <Problem of={failure} /> : <p class="card weak">Asking the servers…</p>;
   }
-  const [tone, word] = failure ? ["", "Unknown"] : states[view.state];
+  const [tone, word] = isStale ? ["", "Unknown"] : states[view.state];
   return (
-    <div class={`overview stack ${failure ? "overview-stale" : ""}`}>
+    <div class={`overview stack ${isStale ? "overview-stale" : ""}`}>
       <Problem of={failure} />
       <section class="card stack" aria-label="State">
         <p class="overview-state" role="status">
           <strong class={`note ${tone}`}>{word}</strong>{" "}
-          {failure ? (
+          {isStale ? (
             <span>
               This page shows the state of <Time ms={view.atMs} />.
             </span>
@@ -39,7 +42,7 @@ export function OverviewPage(): JSX.Element {
             <span>The ensemble {view.reason}.</span>
           )}
         </p>
-        {!failure && view.next.length > 0 && <NextSteps steps={view.next} />}
+        {!isStale && view.next.length > 0 && <NextSteps steps={view.next} />}
       </section>
       <section class="card stack" aria-label="Members">
         <div class="row">
@@ -54,6 +57,16 @@ export function OverviewPage(): JSX.Element {
       </div>
     </div>
   );
+}
+
+/** Whether a value has stayed the same for too long, as in a tab that was hidden. */
+function useIsOld(value: unknown): boolean {
+  const [old, setOld] = useState<unknown>(null);
+  useEffect(() => {
+    const timer = setTimeout(() => setOld(value), STALE_AFTER_MS);
+    return () => clearTimeout(timer);
+  }, [value]);
+  return old === value;
 }
 
 function NextSteps({ steps }: { readonly steps: OverviewView["next"] }): JSX.Element {

@@ -27,7 +27,7 @@ export function PlotSection(props: Props): JSX.Element {
     <section class="card stack" aria-label="Load">
       <div class="row">
         <h2 class="grow">Load</h2>
-        <span class="weak">Last {formatDuration(Math.round(spanMs / 60_000) * 60_000)}</span>
+        <span class="weak">Last {formatDuration(spanMs)}</span>
       </div>
       <div class="overview-plots">
         <Plot {...props} figure="requests" title="Requests" remark="per second" />
