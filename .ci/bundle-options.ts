@@ -6,7 +6,7 @@ export const programOptions = {
   input: [
     "./src/main/ensemble.ts",
     "./src/main/watchdog.ts",
-    "./src/backup/drill-worker.ts",
+    "./src/backup/archive-worker.ts",
     "./src/server/workers/worker-thread.ts",
   ],
   platform: "node",

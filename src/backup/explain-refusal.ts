@@ -9,7 +9,7 @@ import type { Subtree } from "./subtree-format.ts";
 /** Data that servers may refuse with their default settings. */
 const LARGE_BYTES = DEFAULT_JUTE_MAX_BYTES - 1000;
 
-const AGAIN = "Run the same command again to compare again and to continue";
+const AGAIN = ". Run the same command again to compare again and to continue";
 
 /** Returns a `SubtreeError` for what the user can act on; otherwise the error itself. */
 export function explainRefusal(error: unknown, subtree: Subtree, root: string): unknown {
@@ -52,13 +52,13 @@ export function explainSize(error: unknown, ops: readonly TransactionOp[]): unkn
   if (!isLost || op === undefined || bytes < LARGE_BYTES) return error;
   const problem = `the connection ended at its ${bytes} bytes`;
   const advice = "all servers need a larger 'jute.maxbuffer' than that";
-  const message = `Cannot import '${op.path}': ${problem}: ${advice}. ${AGAIN}`;
-  return new SubtreeError("unsupported", message, { cause: error });
+  const message = `Cannot import '${op.path}': ${problem}: ${advice}`;
+  return new SubtreeError("unsupported", message, { cause: error, advice: AGAIN });
 }
 
 export function changedMeanwhile(path: string, cause?: unknown): SubtreeError {
   const message = `Cannot import '${path}': somebody else has changed it since the comparison`;
-  return new SubtreeError("conflict", `${message}. ${AGAIN}`, { cause });
+  return new SubtreeError("conflict", message, { cause, advice: AGAIN });
 }
 
 /** Returns the ACL that the subtree gives to a node, as text; null if it has no such node. */

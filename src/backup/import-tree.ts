@@ -12,7 +12,7 @@ import type { Batch } from "./plan-batches.ts";
 import { planImport } from "./plan-import.ts";
 import type { ImportOptions, ImportPlan, ImportStep } from "./plan-import.ts";
 import { readSubtree } from "./read-subtree.ts";
-import type { OnProgress } from "./read-subtree.ts";
+import type { LiveNode, OnProgress } from "./read-subtree.ts";
 import { SubtreeError } from "./subtree-error.ts";
 import { isOwnPath, pathAt } from "./subtree-format.ts";
 import type { Subtree } from "./subtree-format.ts";
@@ -29,13 +29,18 @@ export interface SubtreeImport {
   readonly onProgress: OnProgress;
 }
 
+export interface ComparedPlan extends ImportPlan {
+  /** The nodes that the ensemble had. */
+  readonly present: readonly LiveNode[];
+}
+
 /** Compares a subtree with the ensemble, and changes nothing. @throws SubtreeError, ZkError */
 export async function compareSubtree({
   client,
   subtree: { nodes },
   options,
   onProgress,
-}: SubtreeImport): Promise<ImportPlan> {
+}: SubtreeImport): Promise<ComparedPlan> {
   const { root } = options;
   const serverRoot = root === "/" ? client.chroot || "/" : client.chroot + root;
   if (nodes.some(({ place }) => isOwnPath(pathAt(serverRoot, place)))) {
@@ -43,11 +48,11 @@ export async function compareSubtree({
   }
   const { nodes: present } = await readSubtree(client, root, { passes: 1, onProgress });
   if (present.length === 0 && (await client.exists(parentPath(root))) === null) {
-    const advice = "create it first, or choose another place with --to";
-    const problem = `'${parentPath(root)}' does not exist: ${advice}`;
-    throw new SubtreeError("usage", `Cannot import '${root}': ${problem}`);
+    const advice = ", or choose another place with --to";
+    const problem = `'${parentPath(root)}' does not exist: create it first`;
+    throw new SubtreeError("usage", `Cannot import '${root}': ${problem}`, { advice });
   }
-  return planImport(nodes, present, options);
+  return { ...planImport(nodes, present, options), present };
 }
 
 /**

@@ -1,16 +1,21 @@
 /** Public API of `backup/`: archives of an ensemble's history, and what is restored from them. */
 export { addGauge } from "./add-gauge.ts";
-export { listEnsembles, openArchive } from "./archive.ts";
+export { currentFolder, listEnsembles, openArchive } from "./archive.ts";
 export { createArchiverRegistry } from "./archiver-metrics.ts";
 export { ArchiverStatus } from "./archiver-status.ts";
 export { createBase, runArchiver } from "./archiver.ts";
 export type { ArchiverEvent, ArchiverOptions } from "./archiver.ts";
 export { BackupError } from "./backup-error.ts";
+export { DeletionFinder } from "./deletion-finder.ts";
+export type { Cause, Deletion, Tally } from "./deletion.ts";
 export { drillApart } from "./drill-apart.ts";
 export { drill } from "./drill.ts";
+export { EphemeralNodes } from "./ephemeral-nodes.ts";
 export { fetchRestored } from "./fetch-restored.ts";
 export { exportFromArchive, exportFromServer } from "./export-tree.ts";
 export { exportLive } from "./export-live.ts";
+export { filterTxn, isFiltering } from "./filter-txn.ts";
+export type { ChangeType, FilteredTxn, TxnFilter } from "./filter-txn.ts";
 export { findMembers } from "./find-members.ts";
 export { FolderStore } from "./folder-store.ts";
 export { findStretches, joinStretches, verifyStretch } from "./moments.ts";
@@ -21,10 +26,10 @@ export { offerRestored, portOf } from "./offer-restored.ts";
 export type { Offer } from "./offer-restored.ts";
 export type { Retention } from "./plan-pruning.ts";
 export { compareSubtree, importSubtree } from "./import-tree.ts";
-export type { SubtreeImport } from "./import-tree.ts";
+export type { ComparedPlan, SubtreeImport } from "./import-tree.ts";
 export { batchSteps } from "./plan-batches.ts";
 export { describeStep, planImport } from "./plan-import.ts";
-export type { ImportPlan, ImportStep } from "./plan-import.ts";
+export type { ImportOptions, ImportPlan, ImportStep } from "./plan-import.ts";
 export type { Target } from "./plan-restore.ts";
 export { prune } from "./prune.ts";
 export { readHistory } from "./read-history.ts";
@@ -36,6 +41,7 @@ export { restore } from "./restore.ts";
 export type { Restored } from "./restore.ts";
 export { openStore } from "./open-store.ts";
 export type { StoreKeys } from "./open-store.ts";
+export { runApart } from "./run-apart.ts";
 export { Schedule } from "./schedule.ts";
 export { createIdentity } from "./seal-keys.ts";
 export { StatusServer } from "./status-server.ts";
@@ -44,5 +50,12 @@ export { Upkeep } from "./upkeep.ts";
 export type { UpkeepOptions } from "./upkeep.ts";
 export type { UpkeepEvent } from "./upkeep-event.ts";
 export { SubtreeError } from "./subtree-error.ts";
-export { SubtreeParser, formatSubtree, isOwnPath, pathAt, placeIn } from "./subtree-format.ts";
+export {
+  SubtreeParser,
+  formatEntry,
+  formatSubtree,
+  isOwnPath,
+  pathAt,
+  placeIn,
+} from "./subtree-format.ts";
 export type { Subtree, SubtreeNode } from "./subtree-format.ts";

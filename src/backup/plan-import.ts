@@ -161,12 +161,11 @@ function occupied(path: string): SubtreeError {
 
 function tooFar(path: string, count: number, max: number): SubtreeError {
   const needed = `the counter of its sequential children must rise by ${count}`;
-  const advice = `--raise-max ${count} allows it, and --no-counters leaves the counters`;
-  return new SubtreeError(
-    "too-far",
-    `Cannot import '${path}': ${needed}, and each number is a transaction's work. At most ${max} ` +
-      `are skipped: ${advice}`,
-  );
+  const limit = `each number is a transaction's work. At most ${max} are skipped`;
+  const advice = `: --raise-max ${count} allows it, and --no-counters leaves the counters`;
+  return new SubtreeError("too-far", `Cannot import '${path}': ${needed}, and ${limit}`, {
+    advice,
+  });
 }
 
 /** Describes a step as a line of a dry run. */

@@ -17,9 +17,17 @@ export type SubtreeErrorCode =
 export class SubtreeError extends Error {
   override readonly name = "SubtreeError";
   readonly code: SubtreeErrorCode;
+  /** The message without the advice. */
+  readonly problem: string;
 
-  constructor(code: SubtreeErrorCode, message: string, options?: ErrorOptions) {
-    super(message, options);
+  /** @param options `advice` continues the message, and helps only on the command line. */
+  constructor(
+    code: SubtreeErrorCode,
+    problem: string,
+    options: ErrorOptions & { readonly advice?: string } = {},
+  ) {
+    super(problem + (options.advice ?? ""), options);
+    this.problem = problem;
     this.code = code;
   }
 

@@ -1,10 +1,9 @@
 /** How `blame` joins transactions to deletions, in histories that the tests make up. */
 import { execFileSync } from "node:child_process";
 import { expect, test } from "vitest";
-import { DeletionFinder } from "../../src/cli/blame/deletion-finder.ts";
-import type { Tally } from "../../src/cli/blame/deletion.ts";
+import { DeletionFinder } from "../../src/backup/index.ts";
+import type { Tally, TxnFilter } from "../../src/backup/index.ts";
 import { undoCommand } from "../../src/cli/blame/undo-command.ts";
-import type { TxnFilter } from "../../src/cli/history/filter-options.ts";
 import { OpCode, openAcl } from "../../src/wire/index.ts";
 import type { SingleTxn, Txn } from "../../src/wire/index.ts";
 

@@ -1,4 +1,5 @@
 /** The result of `ensemble blame`, and its text for people. */
+import type { Cause } from "../../backup/index.ts";
 import { formatCount, formatDuration } from "../../base/index.ts";
 import { formatHex } from "../../wire/index.ts";
 import { describeMoment } from "../backup/moment-text.ts";
@@ -6,7 +7,6 @@ import type { ShownMoment } from "../backup/moment-text.ts";
 import { formatFields } from "../history/format-txn.ts";
 import type { Paint } from "../output/output.ts";
 import { escapeForTerminal } from "../output/terminal-text.ts";
-import type { Cause } from "./deletion.ts";
 
 export interface BlameReport {
   readonly path: string;

@@ -1,9 +1,9 @@
 /** Runs `ensemble blame`: reads a whole history, and reports the deletions that matter. */
+import { DeletionFinder } from "../../backup/index.ts";
+import type { Deletion, FilteredTxn, Tally, TxnFilter } from "../../backup/index.ts";
 import { OpCode } from "../../wire/index.ts";
 import type { TxnHeader } from "../../wire/index.ts";
 import { momentOf } from "../backup/moment-text.ts";
-import type { TxnFilter } from "../history/filter-options.ts";
-import type { FilteredTxn } from "../history/filter-txn.ts";
 import { describeTxn, timeText } from "../history/format-txn.ts";
 import { openHistory } from "../history/open-history.ts";
 import type { HistoryFlags } from "../history/open-history.ts";
@@ -13,8 +13,6 @@ import { Output } from "../output/output.ts";
 import type { OutputFlags } from "../output/output.ts";
 import { formatBlame } from "./blame-report.ts";
 import type { BlameReport, ShownDeletion, ShownNodes, ShownSession } from "./blame-report.ts";
-import { DeletionFinder } from "./deletion-finder.ts";
-import type { Deletion, Tally } from "./deletion.ts";
 import { undoCommand } from "./undo-command.ts";
 
 export interface BlameFlags extends HistoryFlags, TxnFilter, OutputFlags {

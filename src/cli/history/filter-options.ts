@@ -1,6 +1,7 @@
 /** The options that choose transactions: the same for log files, archives and `blame`. */
 import { InvalidArgumentError, Option } from "commander";
 import type { Command } from "commander";
+import type { ChangeType } from "../../backup/index.ts";
 import type { Clock } from "../../base/index.ts";
 import { pathProblem } from "../../wire/index.ts";
 import { parseDuration } from "../option-values.ts";
@@ -13,18 +14,7 @@ const CHANGE_TYPES = [
   "reconfig",
   "createSession",
   "closeSession",
-] as const;
-
-export type ChangeType = (typeof CHANGE_TYPES)[number];
-
-/** The conditions that a transaction must meet. Times are in ms since 1970. */
-export interface TxnFilter {
-  readonly path?: string;
-  readonly type?: readonly ChangeType[];
-  readonly since?: number;
-  readonly until?: number;
-  readonly session?: bigint;
-}
+] as const satisfies readonly ChangeType[];
 
 const HEADING = "Filter:";
 

@@ -2,7 +2,7 @@
 import { OpCode, formatHex } from "../../wire/index.ts";
 import type { Acl, Txn } from "../../wire/index.ts";
 import { formatJsonLine } from "../output/json-line.ts";
-import type { FilteredTxn } from "./filter-txn.ts";
+import type { FilteredTxn } from "../../backup/index.ts";
 
 const typeNames = new Map<number, string>(
   Object.entries(OpCode).map(([name, type]) => [type, name]),

@@ -1,9 +1,8 @@
 /** Prints the transactions of a history that pass a filter, and counts them. */
 import type { DecodedTxn } from "../../wire/index.ts";
 import type { Output } from "../output/output.ts";
-import { EphemeralNodes } from "./ephemeral-nodes.ts";
-import type { TxnFilter } from "./filter-options.ts";
-import { filterTxn, isFiltering } from "./filter-txn.ts";
+import { EphemeralNodes, filterTxn, isFiltering } from "../../backup/index.ts";
+import type { TxnFilter } from "../../backup/index.ts";
 import { describeTxn, formatFields, timeText } from "./format-txn.ts";
 
 export interface PrinterFlags extends TxnFilter {

@@ -8,7 +8,7 @@ import type { DiskKeys, InspectedRecord, LogInspection } from "../../storage/ind
 import { WireError, decodeTxn, formatHex, payloadZxid } from "../../wire/index.ts";
 import type { DecodedTxn } from "../../wire/index.ts";
 import { isFolder } from "../did-you-mean.ts";
-import { isFiltering } from "../history/filter-txn.ts";
+import { isFiltering } from "../../backup/index.ts";
 import { describeTxn, formatFields } from "../history/format-txn.ts";
 import { describeDamage, findLogs, isDamaged, readLogs } from "../history/log-files.ts";
 import { TxnPrinter } from "../history/txn-printer.ts";

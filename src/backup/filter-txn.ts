@@ -2,9 +2,20 @@
  * Decides which transactions a filter lets through. A filter asks for changes. So a failed request
  * has no path and no type, and the end of a session counts as the deletion of its ephemeral nodes.
  */
-import { OpCode, effectiveParts } from "../../wire/index.ts";
-import type { DecodedTxn, SingleTxn } from "../../wire/index.ts";
-import type { ChangeType, TxnFilter } from "./filter-options.ts";
+import { OpCode, effectiveParts } from "../wire/index.ts";
+import type { DecodedTxn, SingleTxn } from "../wire/index.ts";
+
+export type ChangeType =
+  "create" | "delete" | "setData" | "setACL" | "reconfig" | "createSession" | "closeSession";
+
+/** The conditions that a transaction must meet. Times are in ms since 1970. */
+export interface TxnFilter {
+  readonly path?: string;
+  readonly type?: readonly ChangeType[];
+  readonly since?: number;
+  readonly until?: number;
+  readonly session?: bigint;
+}
 
 /** A transaction, without the operations or paths that a filter has not asked for. */
 export interface FilteredTxn extends DecodedTxn {

@@ -3,11 +3,11 @@
  * children first, so the finder joins those of one session. Its memory grows with the sessions that
  * are open at a time, and not with the history.
  */
-import { OpCode, effectiveParts, parentPath } from "../../wire/index.ts";
-import type { DecodedTxn, SingleTxn } from "../../wire/index.ts";
-import { EphemeralNodes } from "../history/ephemeral-nodes.ts";
-import type { TxnFilter } from "../history/filter-options.ts";
-import { changeTypeOf, filterTxn, isWithin } from "../history/filter-txn.ts";
+import { OpCode, effectiveParts, parentPath } from "../wire/index.ts";
+import type { DecodedTxn, SingleTxn } from "../wire/index.ts";
+import { EphemeralNodes } from "./ephemeral-nodes.ts";
+import type { TxnFilter } from "./filter-txn.ts";
+import { changeTypeOf, filterTxn, isWithin } from "./filter-txn.ts";
 import { Tally } from "./deletion.ts";
 import type { Cause, Deletion, Session } from "./deletion.ts";
 

@@ -1,0 +1,66 @@
+/** The jobs that `runApart()` can give to a thread. Orders and results are plain data. */
+import { BackupError } from "./backup-error.ts";
+import type { BackupErrorCode } from "./backup-error.ts";
+import { drill } from "./drill.ts";
+import { exportFromArchive } from "./export-tree.ts";
+import type { Manifest } from "./manifest-format.ts";
+import { openStore } from "./open-store.ts";
+import type { StoreKeys } from "./open-store.ts";
+import type { Target } from "./plan-restore.ts";
+import { findRecentDeletions } from "./recent-deletions.ts";
+import type { RecentDeletion } from "./recent-deletions.ts";
+import type { ArchiveStore } from "./store.ts";
+import { formatSubtree } from "./subtree-format.ts";
+
+interface Jobs {
+  drill: { order: { readonly nowMs: number }; result: Manifest };
+  /** Gives the lines of a file: the copy of a node's buffer would take its whole slab along. */
+  export: { order: { readonly path: string; readonly target: Target }; result: string[] };
+  deletions: {
+    order: { readonly path: string; readonly withinMs: number };
+    result: RecentDeletion[];
+  };
+}
+
+export type JobName = keyof Jobs;
+export type JobResult<Name extends JobName> = Jobs[Name]["result"];
+export type JobOrder<Name extends JobName> = Jobs[Name]["order"] & {
+  /** Where the archive is, as the user states it. */
+  readonly archive: string;
+  readonly keys: StoreKeys;
+  readonly ensemble: string;
+};
+
+export interface Job<Name extends JobName> {
+  readonly name: Name;
+  readonly order: JobOrder<Name>;
+}
+
+export type JobOutcome<Name extends JobName> =
+  | { readonly result: JobResult<Name> }
+  | { readonly code: BackupErrorCode; readonly message: string };
+
+const jobs: {
+  [Name in JobName]: (store: ArchiveStore, order: JobOrder<Name>) => Promise<JobResult<Name>>;
+} = {
+  drill: (store, { ensemble, nowMs }) => drill(store, ensemble, nowMs),
+  export: async (store, { ensemble, path, target }) => {
+    return [...formatSubtree(await exportFromArchive(store, ensemble, path, target))];
+  },
+  deletions: (store, { ensemble, path, withinMs }) => {
+    return findRecentDeletions(store, ensemble, path, withinMs);
+  },
+};
+
+export async function carryOut<Name extends JobName>({
+  name,
+  order,
+}: Job<Name>): Promise<JobOutcome<Name>> {
+  try {
+    return { result: await jobs[name](await openStore(order.archive, order.keys), order) };
+  } catch (error) {
+    if (!(error instanceof Error)) throw error;
+    const code = error instanceof BackupError ? error.code : "refused";
+    return { code, message: error.message };
+  }
+}

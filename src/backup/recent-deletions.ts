@@ -1,0 +1,53 @@
+/** Finds the largest deletions near the end of an archive that a restore can undo. */
+import { decodeTxn } from "../wire/index.ts";
+import { openArchive } from "./archive.ts";
+import { DeletionFinder } from "./deletion-finder.ts";
+import { findStretches, joinStretches } from "./moments.ts";
+import type { Moment, Stretch } from "./moments.ts";
+import { readHistory } from "./read-history.ts";
+import type { ArchiveStore } from "./store.ts";
+
+const DELETIONS_MAX = 8;
+/** The ends of sessions are among the largest deletions too, and are then left out. */
+const CANDIDATES_MAX = 100;
+
+/** The moment is that of the first transaction. */
+export interface RecentDeletion extends Moment {
+  /** The lowest node that is at or above all deleted nodes. */
+  readonly root: string;
+  readonly nodeCount: number;
+  readonly session: bigint;
+}
+
+/** Returns deletions by clients at and below `path`, newest first. @throws BackupError */
+export async function findRecentDeletions(
+  store: ArchiveStore,
+  ensemble: string,
+  path: string,
+  withinMs: number,
+): Promise<RecentDeletion[]> {
+  const stretches = await findStretches(store, await openArchive(store, ensemble));
+  const ranges = joinStretches(stretches);
+  const sinceMs = (ranges.at(-1)?.to.timeMs ?? 0) - withinMs;
+  const finder = new DeletionFinder(path, { since: sinceMs }, CANDIDATES_MAX);
+  const recent = stretches.flatMap((stretch) => cutBefore(stretch, sinceMs));
+  for await (const payload of readHistory(store, recent)) finder.add(decodeTxn(payload));
+  return finder
+    .end()
+    .deletions.filter(({ cause, tally: { count, ephemeralCount, first } }) => {
+      const isHeld = ranges.some(({ from, to }) => from.zxid < first.zxid && first.zxid <= to.zxid);
+      return cause === "request" && ephemeralCount < count && isHeld;
+    })
+    .slice(0, DELETIONS_MAX)
+    .map(({ session, tally: { root, count, first } }) => {
+      const { zxid, timeMs } = first;
+      return { root, nodeCount: count, session: session.id, zxid, timeMs };
+    })
+    .sort((left, right) => Number(right.zxid - left.zxid));
+}
+
+function cutBefore(stretch: Stretch, sinceMs: number): Stretch[] {
+  if (stretch.end.timeMs < sinceMs) return [];
+  const from = stretch.segments.findLastIndex(({ timeMs }) => timeMs < sinceMs);
+  return [{ ...stretch, segments: stretch.segments.slice(Math.max(0, from)) }];
+}
