@@ -8,6 +8,8 @@ import { addAccessOptions } from "./access/access-options.ts";
 import { serverOption } from "./access/server-options.ts";
 import {
   ARCHIVE,
+  QUORUM_TLS_OPTION,
+  UNNAMED,
   ENSEMBLE_OPTION,
   addMomentOptions,
   addRetentionOptions,
@@ -52,10 +54,10 @@ function registerFollowing(backup: Command, deps: CommandDeps): void {
   const following = (name: string, description: string): Command =>
     withRecipient(onArchive(backup, name, description))
       .addOption(serverOption("host:port,host:port of members"))
-      .option("--name <name>", "name of an ensemble without an identity", "zookeeper")
+      .option("--name <name>", "name of an ensemble without an identity", UNNAMED)
       .option("--id <id>", "server id to connect with; no member may have it", "900")
       .option("--observer-port <port>", "the members' observerMasterPort: follow a follower")
-      .option("--quorum-tls <file>", "file with ssl.quorum.* lines: follow with TLS");
+      .option(...QUORUM_TLS_OPTION);
   const create = following("create", "write a base: all data of one moment")
     .option("--report <file>", "write what was archived into this file, as JSON")
     .action(async (archive: string, flags: CreateFlags) => {

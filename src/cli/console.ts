@@ -1,6 +1,12 @@
 /** Defines `ensemble console`. */
 import type { Command } from "commander";
 import { addServerOptions } from "./access/server-options.ts";
+import {
+  ARCHIVE,
+  QUORUM_TLS_OPTION,
+  withIdentity,
+  withRecipient,
+} from "./backup/archive-options.ts";
 import type { ConsoleDeps, ConsoleFlags } from "./console/console-options.ts";
 import { addConsoleOptions } from "./console/console-options.ts";
 import { addExamples } from "./examples.ts";
@@ -24,6 +30,7 @@ export function registerConsole(program: Command, deps: ConsoleDeps): void {
     .option("--login-token-file <file>", "a file with the token (default: a new one at each start)")
     .option("--user <name>", "the name for the audit log (default: your login name)")
     .option("--admin-port <port>", "the servers' admin port; Ensemble's servers report it");
+  addArchiveOptions(command);
   addServerOptions(command, { timeoutMs: 2000, sessionTimeoutMs: 10_000 }).action(
     async (flags: ConsoleFlags) => {
       const { runConsole } = await import("./console/run-console.ts");
@@ -34,5 +41,16 @@ export function registerConsole(program: Command, deps: ConsoleDeps): void {
     command,
     ["console -s zk1:2181", "Look at an ensemble, and edit its nodes"],
     ["console -s zk1:2181 --read-only", "Only look"],
+    ["console -s zk1:2181 --archive /backups", "Also restore from an archive"],
   );
+}
+
+function addArchiveOptions(command: Command): void {
+  command
+    .optionsGroup("Backups:")
+    .option("--archive <archive>", `the archive to show and to restore from: ${ARCHIVE}`)
+    .option("--ensemble <name>", "which ensemble of the archive (default: the running one)");
+  withRecipient(withIdentity(command))
+    .option(...QUORUM_TLS_OPTION)
+    .optionsGroup("");
 }

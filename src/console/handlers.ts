@@ -1,5 +1,6 @@
 /** The functions that answer all calls. */
 import type { AllCalls } from "./api/calls.ts";
+import { backupHandlers } from "./backups/backup-handlers.ts";
 import type { Handlers } from "./handler.ts";
 import { overviewHandlers } from "./overview/overview-handlers.ts";
 import { treeHandlers } from "./tree/tree-handlers.ts";
@@ -8,4 +9,5 @@ export const handlers: Handlers<AllCalls> = {
   session: async (_, { caller, site }) => ({ ...caller, ensemble: site.options.name }),
   ...overviewHandlers,
   ...treeHandlers,
+  ...backupHandlers,
 };

@@ -2,6 +2,7 @@
 export type { BaseView, DeletionView, Holdings, When } from "./api/backups.ts";
 export { digestLogins } from "./admin-access.ts";
 export type { Caller } from "./api/session.ts";
+export { ArchiveBackups } from "./backups/archive-backups.ts";
 export type { Backups } from "./backups/backups.ts";
 export { createTokenGate } from "./gate.ts";
 export type { Gate } from "./gate.ts";

@@ -8,6 +8,14 @@ export const ENSEMBLE_OPTION = [
   "which ensemble, if the archive has several",
 ] as const;
 
+export const QUORUM_TLS_OPTION = [
+  "--quorum-tls <file>",
+  "file with ssl.quorum.* lines: follow with TLS",
+] as const;
+
+/** The name in an archive of an ensemble without an identity, unless the user gives another. */
+export const UNNAMED = "zookeeper";
+
 /** Adds the options that choose an archived moment. */
 export function addMomentOptions(command: Command): Command {
   return withIdentity(command)

@@ -19,6 +19,11 @@ export interface ServingFlags {
 export interface ConsoleFlags extends ServingFlags, MemberFlags {
   readonly loginTokenFile?: string;
   readonly user?: string;
+  readonly archive?: string;
+  readonly ensemble?: string;
+  readonly identity?: readonly string[];
+  readonly recipient?: readonly string[];
+  readonly quorumTls?: string;
 }
 
 export interface ConsoleDeps extends CommandDeps, Pick<ServeDeps, "createLogger"> {

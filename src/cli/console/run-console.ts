@@ -6,6 +6,7 @@ import type { Target } from "../../survey/index.ts";
 import { accessOf, connectByFlags } from "../access/connect.ts";
 import { targetByFlags } from "../access/member-flags.ts";
 import type { ConsoleDeps, ConsoleFlags } from "./console-options.ts";
+import { openBackups } from "./open-backups.ts";
 import { serveSite } from "./serve-site.ts";
 
 export async function runConsole(flags: ConsoleFlags, deps: ConsoleDeps): Promise<void> {
@@ -14,6 +15,7 @@ export async function runConsole(flags: ConsoleFlags, deps: ConsoleDeps): Promis
     name: flags.server,
     target,
     clock: deps.clock,
+    ...(await openBackups(flags, target, deps)),
     adminLogins: async () => digestLogins(accessOf(flags, deps.env).auth),
     connect: async () => {
       return connectByFlags({ ...flags, server: await allServers(flags.server, target) }, deps.env);

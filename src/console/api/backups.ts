@@ -1,6 +1,7 @@
 /** The calls of the page Backups. */
 import * as v from "valibot";
-import type { Unknown } from "./call.ts";
+import { returns } from "./call.ts";
+import type { Calls, Unknown } from "./call.ts";
 
 const zxid = v.pipe(
   v.string(),
@@ -8,7 +9,7 @@ const zxid = v.pipe(
 );
 
 /** A moment to restore: the newest one, a time, or right after or before a transaction. */
-const when = v.variant("kind", [
+export const when = v.variant("kind", [
   v.object({ kind: v.literal("latest") }),
   v.object({
     kind: v.literal("time"),
@@ -55,3 +56,29 @@ export interface DeletionView {
   readonly zxid: string;
   readonly timeMs: number;
 }
+
+export interface BackupsView extends Holdings {
+  /** The reason for each ability that is missing. */
+  readonly cannot: Readonly<Record<"backUp" | "read" | "findDeletions", string | null>>;
+  readonly fullRestore: string;
+}
+
+export interface Progress {
+  readonly doing: string;
+  /** Null while there is nothing to count. */
+  readonly count: { readonly done: number; readonly total: number } | null;
+}
+
+/** A long job reports its progress until it is done. */
+export type Step<Done> = { readonly progress: Progress } | { readonly done: Done };
+
+export const backupCalls = {
+  /** Null if the console was started without an archive. */
+  backups: { needs: "look", input: v.object({}), result: returns<BackupsView | Unknown | null>() },
+  backUp: { needs: "edit", input: v.object({}), result: returns<Step<null>>() },
+  findDeletions: {
+    needs: "look",
+    input: v.object({ hours: v.pipe(v.number(), v.minValue(0), v.maxValue(24 * 7)) }),
+    result: returns<Step<readonly DeletionView[]>>(),
+  },
+} satisfies Calls;

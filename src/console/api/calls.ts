@@ -1,4 +1,6 @@
 /** All calls of the console, by name. */
+import { backupCalls } from "./backups.ts";
+import { importCalls } from "./imports.ts";
 import { overviewCalls } from "./overview.ts";
 import { sessionCalls } from "./session.ts";
 import { treeCalls } from "./tree.ts";
@@ -7,6 +9,8 @@ export const calls = {
   ...sessionCalls,
   ...overviewCalls,
   ...treeCalls,
+  ...backupCalls,
+  ...importCalls,
 };
 
 export type AllCalls = typeof calls;

@@ -10,8 +10,9 @@ export interface Backups {
   readonly backUp: ((user: string) => Promise<void>) | Unknown;
   /** Returns a node and all below it as they were. `path` is as the page shows it. */
   readonly read: ((path: string, when: When, signal: AbortSignal) => Promise<Subtree>) | Unknown;
-  /** Returns the largest recent deletions, newest first. */
-  readonly findDeletions: ((signal: AbortSignal) => Promise<readonly DeletionView[]>) | Unknown;
+  /** Returns the largest deletions of the last `withinMs` that are archived, newest first. */
+  readonly findDeletions:
+    ((signal: AbortSignal, withinMs: number) => Promise<readonly DeletionView[]>) | Unknown;
   /** A command or a manifest that replaces all data of the ensemble, for the page to show. */
   readonly fullRestore: string;
 }

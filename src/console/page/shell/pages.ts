@@ -1,5 +1,6 @@
 /** The pages, in the order of the navigation. */
 import type { JSX } from "preact";
+import { BackupsPage } from "../backups/backups-page.tsx";
 import type { Route } from "../kit/address.ts";
 import { OverviewPage } from "../overview/overview-page.tsx";
 import { TreePage } from "../tree/tree-page.tsx";
@@ -14,4 +15,5 @@ export interface Page {
 export const pages: readonly Page[] = [
   { name: "", title: "Overview", View: OverviewPage },
   { name: "tree", title: "Tree", View: TreePage },
+  { name: "backups", title: "Backups", View: BackupsPage },
 ];

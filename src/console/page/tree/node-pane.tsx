@@ -3,6 +3,8 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { formatBytes, formatCount } from "../../../base/index.ts";
 import type { NodeView } from "../../api/tree.ts";
+import { ExportButton } from "../backups/export-button.tsx";
+import { ImportDialog } from "../backups/import-dialog.tsx";
 import { hrefOf } from "../kit/address.ts";
 import { Button } from "../kit/button.tsx";
 import { Plain, Problem, Time } from "../kit/text.tsx";
@@ -44,9 +46,10 @@ export function NodePane({ path }: { readonly path: string }): JSX.Element {
 }
 
 function NodeActions({ node: { path, owner } }: { readonly node: NodeView }): JSX.Element {
-  const [dialog, setDialog] = useState<"create" | "delete" | null>(null);
+  const [dialog, setDialog] = useState<"create" | "delete" | "import" | null>(null);
   const close = (): void => setDialog(null);
   const noChildren = owner === null ? null : "An ephemeral node cannot have children";
+  const notExported = owner === null ? null : "An export leaves ephemeral nodes out";
   const stays = path === "/" ? "The root cannot be deleted" : null;
   return (
     <div class="row">
@@ -56,6 +59,11 @@ function NodeActions({ node: { path, owner } }: { readonly node: NodeView }): JS
       <Button needs="edit" look="danger" blockedBy={stays} onClick={() => setDialog("delete")}>
         Delete…
       </Button>
+      <Button needs="edit" onClick={() => setDialog("import")}>
+        Import…
+      </Button>
+      <ExportButton key={path} path={path} when={null} blockedBy={notExported} />
+      {dialog === "import" && <ImportDialog path={path} onClose={close} />}
       {dialog === "create" && <CreateDialog parent={path} onClose={close} />}
       {dialog === "delete" && <DeleteDialog path={path} onClose={close} />}
     </div>

@@ -1,0 +1,52 @@
+/** Opens the archive that the options of `ensemble console` name. */
+import { findMembers, isServerFolder, openStore } from "../../backup/index.ts";
+import { parseConnectString } from "../../client/index.ts";
+import { ArchiveBackups } from "../../console/index.ts";
+import type { Backups } from "../../console/index.ts";
+import type { Target } from "../../survey/index.ts";
+import { accessOf } from "../access/connect.ts";
+import { UNNAMED } from "../backup/archive-options.ts";
+import { createTlsDialler } from "../backup/quorum-tls.ts";
+import { wrongValue } from "../option-values.ts";
+import { CommandError } from "../output/command-error.ts";
+import { Output } from "../output/output.ts";
+import type { ConsoleDeps, ConsoleFlags } from "./console-options.ts";
+
+/** A leader has one learner with an id, and a running archiver has 900 and 1000. */
+const SERVER_ID = 950n;
+
+export async function openBackups(
+  flags: ConsoleFlags,
+  target: Target,
+  deps: ConsoleDeps,
+): Promise<{ backups?: Backups }> {
+  const { archive, ensemble, server, quorumTls, identity = [], recipient = [] } = flags;
+  if (archive === undefined) {
+    if ((ensemble ?? quorumTls ?? identity[0] ?? recipient[0]) === undefined) return {};
+    const options = "--ensemble, --identity, --recipient and --quorum-tls";
+    throw new CommandError("usage", `${options} are for backups: expected --archive with them`);
+  }
+  if (await isServerFolder(archive)) {
+    throw wrongValue("--archive", archive, "an archive, not the dataDir of a server");
+  }
+  if (ensemble !== undefined && !/^\w[\w.~-]*$/u.test(ensemble)) {
+    throw wrongValue("--ensemble", ensemble, "a name that 'ensemble backup list' prints");
+  }
+  const { clock, env } = deps;
+  const keys = { identity, recipient };
+  const output = new Output({}, deps);
+  const backups = new ArchiveBackups({
+    archive,
+    keys,
+    store: await openStore(archive, keys),
+    named: ensemble,
+    name: UNNAMED,
+    target,
+    root: parseConnectString(server).chroot || "/",
+    sid: SERVER_ID,
+    clock,
+    dial: quorumTls === undefined ? undefined : await createTlsDialler(quorumTls, clock, output),
+    findMembers: () => findMembers(server, accessOf(flags, env)),
+  });
+  return { backups };
+}

@@ -1,0 +1,82 @@
+/** The calls that export nodes, and that bring them back from a file or from a backup. */
+import * as v from "valibot";
+import { when } from "./backups.ts";
+import type { Step } from "./backups.ts";
+import { nodePath, returns } from "./call.ts";
+import type { Calls } from "./call.ts";
+
+const order = v.object({
+  from: v.variant("kind", [
+    v.object({ kind: v.literal("file"), name: v.pipe(v.string(), v.maxLength(1000)) }),
+    v.object({ kind: v.literal("backup"), when }),
+  ]),
+  /** The bytes of the file, as Base64. They are not in `from`, which is logged. */
+  content: v.optional(v.string()),
+  /** Null for the path that the file names, and for everything in a backup. */
+  path: v.nullable(nodePath),
+  /** `missing` only creates nodes, `overwrite` also changes them, `exact` also deletes others. */
+  mode: v.picklist(["missing", "overwrite", "exact"]),
+  /** Whether the counters of sequential nodes are raised to what they were. */
+  counters: v.boolean(),
+});
+export type ImportOrder = v.InferInput<typeof order>;
+
+export interface Counts {
+  readonly created: number;
+  readonly changed: number;
+  readonly deleted: number;
+  readonly unchanged: number;
+  /** Nodes that stay although the file or the backup does not have them. */
+  readonly extra: number;
+}
+
+/** A value or an ACL, as one short line. */
+export interface Excerpt {
+  /** Null if the value is no text. */
+  readonly text: string | null;
+  /** The size of a value; null for an ACL and for a counter. */
+  readonly bytes: number | null;
+}
+
+export interface Change {
+  readonly type: "create" | "setData" | "setAcl" | "raise" | "delete";
+  readonly path: string;
+  readonly before: Excerpt | null;
+  readonly after: Excerpt | null;
+}
+
+export interface Comparison extends Counts {
+  readonly path: string;
+  /** The moment of the file or the backup. */
+  readonly zxid: string;
+  readonly timeMs: number;
+  readonly isConsistent: boolean;
+  /** The first changes of each type, the most destructive type first. */
+  readonly changes: readonly Change[];
+  /** The number of changes that are not listed. */
+  readonly unlisted: number;
+  /** Stands for all changes, with the values before and after. */
+  readonly fingerprint: string;
+}
+
+export interface Exported {
+  readonly nodeCount: number;
+  readonly ephemeralCount: number;
+  readonly isConsistent: boolean;
+}
+
+export const importCalls = {
+  /** Reads the running servers if `when` is null. The file comes in pieces before the end. */
+  exportNodes: {
+    needs: "read",
+    input: v.object({ path: nodePath, when: v.nullable(when) }),
+    result: returns<Step<Exported> | { readonly text: string }>(),
+  },
+  compareImport: { needs: "read", input: order, result: returns<Step<Comparison>>() },
+  importNodes: {
+    needs: "edit",
+    input: v.object({ ...order.entries, fingerprint: v.string() }),
+    result: returns<Step<Counts>>(),
+    logged: ["from", "path", "mode"],
+  },
+} satisfies Calls;

@@ -1,0 +1,25 @@
+/** Tells what the backups of a site can do, and why not. */
+import type { BackupsView } from "../api/backups.ts";
+import type { Unknown } from "../api/call.ts";
+import { ConsoleError } from "../console-error.ts";
+import type { Site } from "../site.ts";
+import type { Backups } from "./backups.ts";
+
+type Ability = keyof BackupsView["cannot"];
+
+const NO_ARCHIVE = { unknown: "This console was started without --archive" };
+
+/** @throws ConsoleError with the reason if the ability is missing. */
+export function abilityOf<Name extends Ability>(
+  { options: { backups = NO_ARCHIVE } }: Site,
+  name: Name,
+): Exclude<Backups[Name], Unknown> {
+  const ability: Backups[Ability] = "unknown" in backups ? backups : backups[name];
+  if ("unknown" in ability) throw new ConsoleError("notFound", ability.unknown);
+  return ability as Exclude<Backups[Name], Unknown>;
+}
+
+export function missingIn({ backUp, read, findDeletions }: Backups): BackupsView["cannot"] {
+  const reason = (ability: Backups[Ability]) => ("unknown" in ability ? ability.unknown : null);
+  return { backUp: reason(backUp), read: reason(read), findDeletions: reason(findDeletions) };
+}

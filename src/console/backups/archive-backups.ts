@@ -1,0 +1,156 @@
+/** The backups in an archive that the console reads by itself: a folder, or a bucket. */
+import { setTimeout as sleep } from "node:timers/promises";
+import {
+  createBase,
+  currentFolder,
+  findStretches,
+  joinStretches,
+  listEnsembles,
+  openArchive,
+  pathAt,
+  placeIn,
+  runApart,
+} from "../../backup/index.ts";
+import type { ArchiverOptions, Moment, StoreKeys, Subtree } from "../../backup/index.ts";
+import type { Target } from "../../survey/index.ts";
+import { formatHex } from "../../wire/index.ts";
+import type { DeletionView, Holdings, When } from "../api/backups.ts";
+import { ConsoleError } from "../console-error.ts";
+import type { Backups } from "./backups.ts";
+import { askRunning, chooseArchive } from "./choose-archive.ts";
+import type { Choice, Running } from "./choose-archive.ts";
+import { parseSubtree } from "./parse-subtree.ts";
+
+export interface ArchiveOptions extends ArchiverOptions {
+  /** Where `store` is, as the user states it, and its keys. A thread opens it again. */
+  readonly archive: string;
+  readonly keys: StoreKeys;
+  /** The archive in the store that the user has named. */
+  readonly named: string | undefined;
+  readonly target: Target;
+  /** The node that the console shows as the root. */
+  readonly root: string;
+}
+
+/** An archiver writes once a second. */
+const CATCH_UP_MS = 1500;
+const AHEAD =
+  "The archive has newer transactions than the servers. " +
+  "It belongs to another ensemble, or the servers have lost data.";
+
+export class ArchiveBackups implements Backups {
+  readonly fullRestore: string;
+  readonly #options: ArchiveOptions;
+  /** The last answer of the servers. It still identifies them while they are down. */
+  #running: Running | undefined;
+  /** The end of the archive at which it has last failed to catch up. */
+  #stuckAt: bigint | undefined;
+
+  constructor(options: ArchiveOptions) {
+    this.#options = options;
+    this.fullRestore = `ensemble restore '${options.store.title}' restored --time <time>`;
+  }
+
+  readonly describe = async (): Promise<Holdings> => {
+    const { store, clock } = this.#options;
+    const { ensemble, warnings, isForeign, zxid } = await this.#choose();
+    let held = await this.#list(ensemble);
+    const lacks = (end?: Moment): end is Moment => end !== undefined && end.zxid < (zxid ?? 0n);
+    // After a quiet hour, one new transaction must not make the archive seem an hour behind.
+    if (!isForeign && lacks(held.end) && held.end.zxid !== this.#stuckAt) {
+      await sleep(CATCH_UP_MS);
+      held = await this.#list(ensemble);
+      this.#stuckAt = held.end?.zxid;
+    }
+    const { archive, ranges, end } = held;
+    const unknown =
+      (end === undefined && "Nothing is archived") ||
+      (isForeign && "The archive follows another ensemble") ||
+      (zxid === null && "No server leads, so the newest transaction is not known");
+    const behindMs = lacks(end) ? Math.max(1, clock.wallMs() - end.timeMs) : 0;
+    const isAhead = !isForeign && (await this.#isAhead(end, zxid));
+    return {
+      place: store.title,
+      archive: end === undefined ? null : ensemble,
+      ranges: ranges.map(({ from, to }) => ({ fromMs: from.timeMs, toMs: to.timeMs })),
+      bases: archive.bases.toReversed().map(({ exactFrom, timeMs, nodeCount, snapshot, log }) => {
+        const bytes = snapshot.bytes + (log?.bytes ?? 0);
+        return { zxid: formatHex(exactFrom), timeMs, nodeCount, bytes };
+      }),
+      behindMs: unknown === false ? behindMs : { unknown },
+      verifiedMs: archive.verifiedMs,
+      warnings:
+        end === undefined ? await this.#others() : [...warnings, ...(isAhead ? [AHEAD] : [])],
+    };
+  };
+
+  readonly backUp = async (): Promise<void> => {
+    const { name, ensemble, warnings, isForeign, zxid } = await this.#choose();
+    if (isForeign || (await this.#isAhead((await this.#list(ensemble)).end, zxid))) {
+      const reason = isForeign ? warnings.join(" ") : AHEAD;
+      throw new ConsoleError("conflict", `No backup was made. ${reason}`);
+    }
+    await createBase({ ...this.#options, name });
+  };
+
+  readonly read = async (path: string, when: When, signal: AbortSignal): Promise<Subtree> => {
+    const { root, store } = this.#options;
+    const target = "zxid" in when ? { ...when, zxid: BigInt(when.zxid) } : when;
+    const order = {
+      ...(await this.#order()),
+      path: pathAt(root, path === "/" ? "" : path),
+      target,
+    };
+    return { ...(await parseSubtree(await runApart("export", order, signal), store.title)), path };
+  };
+
+  readonly findDeletions = async (
+    signal: AbortSignal,
+    withinMs: number,
+  ): Promise<DeletionView[]> => {
+    const order = { ...(await this.#order()), path: this.#options.root, withinMs };
+    const found = await runApart("deletions", order, signal);
+    return found.map(({ root, nodeCount, session, zxid, timeMs }) => {
+      const path = pathAt("/", placeIn(order.path, root) ?? "");
+      return { path, nodeCount, session: formatHex(session), zxid: formatHex(zxid), timeMs };
+    });
+  };
+
+  async #choose(): Promise<Choice & Pick<Running, "zxid"> & { readonly ensemble: string }> {
+    const { store, target, named, name } = this.#options;
+    const running = await askRunning(target);
+    this.#running = running ?? this.#running;
+    if (this.#running === undefined) {
+      const message = "No server answers, so the console cannot tell which archive is theirs";
+      throw new ConsoleError("notServing", message);
+    }
+    const choice = chooseArchive(this.#running.identity, named, name);
+    const ensemble = await currentFolder(store, choice.name);
+    return { ...choice, ensemble, zxid: running?.zxid ?? null };
+  }
+
+  async #order() {
+    const { archive, keys } = this.#options;
+    return { archive, keys, ensemble: (await this.#choose()).ensemble };
+  }
+
+  async #list(ensemble: string) {
+    const { store } = this.#options;
+    const archive = await openArchive(store, ensemble);
+    const ranges = joinStretches(await findStretches(store, archive));
+    return { archive, ranges, end: ranges.at(-1)?.to };
+  }
+
+  /** Asks the leader again, because the archive may have grown since it told `zxid`. */
+  async #isAhead(end: Moment | undefined, zxid: bigint | null): Promise<boolean> {
+    if (end === undefined || zxid === null || end.zxid <= zxid) return false;
+    return end.zxid > ((await askRunning(this.#options.target))?.zxid ?? end.zxid);
+  }
+
+  async #others(): Promise<string[]> {
+    const names = (await listEnsembles(this.#options.store)).map((name) => `'${name}'`);
+    if (names.length === 0) return [];
+    const advice = "To restore from one of them, start the console with --ensemble and its name.";
+    return [`This place has only other archives: ${names.join(", ")}. ${advice}`];
+  }
+}

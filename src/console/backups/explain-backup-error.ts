@@ -1,0 +1,26 @@
+/** Gives the errors of archives, files and imports the codes and the advice of the console. */
+import { TextError } from "../../base/index.ts";
+import { BackupError, SubtreeError } from "../../backup/index.ts";
+import type { FailureCode } from "../api/call.ts";
+import { ConsoleError } from "../console-error.ts";
+
+const codes: Partial<Record<(BackupError | SubtreeError | TextError)["code"], FailureCode>> = {
+  usage: "badInput",
+  file: "badInput",
+  NOT_TEXT: "badInput",
+  gap: "badInput",
+  "too-far": "badInput",
+  "not-found": "notFound",
+  conflict: "conflict",
+  access: "notAllowed",
+};
+
+/** Returns any other error as it is. */
+export function explainBackupError(cause: unknown): unknown {
+  const isKnown =
+    cause instanceof BackupError || cause instanceof SubtreeError || cause instanceof TextError;
+  if (!isKnown) return cause;
+  const problem = cause instanceof SubtreeError ? cause.problem : cause.message;
+  const advice = cause.code === "too-far" ? ". Turn off 'Continue sequence numbers'" : "";
+  return new ConsoleError(codes[cause.code] ?? "failed", problem + advice, { cause });
+}

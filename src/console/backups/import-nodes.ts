@@ -1,0 +1,92 @@
+/**
+ * Imports a file or restores a backup, in two calls. The first compares. The second compares again,
+ * and goes on only if the changes are still those that the user has seen.
+ */
+import { decodeText, formatCount } from "../../base/index.ts";
+import { compareSubtree, importSubtree } from "../../backup/index.ts";
+import type { ImportOptions, Subtree } from "../../backup/index.ts";
+import { formatHex } from "../../wire/index.ts";
+import type { Comparison, Counts, ImportOrder } from "../api/imports.ts";
+import { ConsoleError, explain } from "../console-error.ts";
+import type { Context } from "../handler.ts";
+import { abilityOf } from "./abilities.ts";
+import { describePlan } from "./describe-plan.ts";
+import { explainBackupError } from "./explain-backup-error.ts";
+import type { Report } from "./job-queue.ts";
+import { parseSubtree } from "./parse-subtree.ts";
+
+/** The default of `ensemble import`. */
+const RAISE_MAX = 1_000_000;
+
+export async function compareImport(
+  order: ImportOrder,
+  context: Context,
+  report: Report,
+): Promise<Comparison> {
+  const { subtree, options } = await prepare(order, context, report);
+  const onProgress = report("Comparing with the servers");
+  const client = await context.site.reader();
+  const plan = await compareSubtree({ client, subtree, options, onProgress });
+  const { zxid, timeMs, isConsistent } = subtree;
+  const source = { path: options.root, zxid: formatHex(zxid), timeMs, isConsistent };
+  return { ...source, ...countsOf(plan), ...(await describePlan(plan, options.root)) };
+}
+
+export async function importNodes(
+  order: ImportOrder & { readonly fingerprint: string },
+  context: Context,
+  report: Report,
+): Promise<Counts> {
+  const prepared = await prepare(order, context, report);
+  return context.site.changeAs(context.caller.name, async (client) => {
+    const call = { ...prepared, client };
+    const plan = await compareSubtree({ ...call, onProgress: report("Comparing once more") });
+    if ((await describePlan(plan, call.options.root)).fingerprint !== order.fingerprint) {
+      const reason = "somebody has changed these nodes since the comparison. Compare again";
+      throw new ConsoleError("conflict", `Nothing was written: ${reason}`);
+    }
+    const count = report("Writing");
+    let written = 0;
+    const onProgress = (done: number, total: number): void => count((written = done), total);
+    try {
+      await importSubtree({ ...call, onProgress }, plan);
+    } catch (error) {
+      const known = explain(explainBackupError(error));
+      if (known === null) throw error;
+      const state = `Changes made so far: ${formatCount(written)}. Compare again to see the rest`;
+      throw new ConsoleError(known.code, `${known.message}. ${state}`);
+    }
+    return countsOf(plan);
+  });
+}
+
+async function prepare(
+  order: ImportOrder,
+  context: Context,
+  report: Report,
+): Promise<{ subtree: Subtree; options: ImportOptions }> {
+  const { path, mode, counters } = order;
+  report(`Reading the ${order.from.kind}`);
+  const subtree = await readSource(order, context);
+  const nodes = counters ? subtree.nodes : subtree.nodes.map((node) => ({ ...node, counter: 0 }));
+  const options = {
+    root: path ?? subtree.path,
+    deletesExtra: mode === "exact",
+    keepsPresent: mode === "missing",
+    raiseMax: RAISE_MAX,
+  };
+  return { subtree: { ...subtree, nodes }, options };
+}
+
+function readSource(
+  { from, path, content = "" }: ImportOrder,
+  { site, signal }: Context,
+): Promise<Subtree> {
+  if (from.kind === "backup") return abilityOf(site, "read")(path ?? "/", from.when, signal);
+  const text = decodeText(Buffer.from(content, "base64"), from.name);
+  return parseSubtree(text.split(/\r\n|\r|\n/u), from.name);
+}
+
+function countsOf({ created, changed, deleted, unchanged, extra }: Counts): Counts {
+  return { created, changed, deleted, unchanged, extra };
+}

@@ -1,0 +1,89 @@
+/** The page Backups: what the archive holds, and a restore that compares before it acts. */
+import type { JSX } from "preact";
+import type { BackupsView } from "../../api/backups.ts";
+import { useSession } from "../kit/session.ts";
+import { Grey, Plain, Problem, isUnknown } from "../kit/text.tsx";
+import { useCall } from "../kit/use-call.ts";
+import { Bases, Summary, Warnings } from "./holdings.tsx";
+import { RestoreSteps } from "./restore-steps.tsx";
+
+export function BackupsPage(): JSX.Element {
+  const { result: view, failure, reload } = useCall("backups", {}, { everyMs: 5000 });
+  return (
+    <>
+      <Problem of={failure} />
+      {view === undefined && !failure && <p class="weak">Looking for backups…</p>}
+      {view === null && <NoArchive />}
+      {isUnknown(view) && (
+        <section class="card stack backup-none">
+          <h2>No backups</h2>
+          <p>
+            <Plain text={view.unknown} />
+          </p>
+        </section>
+      )}
+      {view && !isUnknown(view) && (
+        <>
+          {failure && <p class="note warn">The figures below may be out of date.</p>}
+          <Warnings of={view} />
+          <div class="backup-columns">
+            <div class="stack">
+              <Summary view={view} />
+              <Bases view={view} onAdded={reload} />
+            </div>
+            <Restore view={view} />
+          </div>
+        </>
+      )}
+    </>
+  );
+}
+
+function Restore({ view }: { readonly view: BackupsView }): JSX.Element {
+  const isEmpty = view.bases.length + view.ranges.length === 0;
+  const unknown = view.cannot.read ?? (isEmpty ? "There is no backup to restore yet." : null);
+  return (
+    <section class="card stack" aria-label="Restore">
+      <h2>Restore</h2>
+      {unknown === null ? (
+        <>
+          <p class="weak">
+            This writes nodes into the running ensemble. Sessions and ephemeral nodes stay.
+          </p>
+          <RestoreSteps view={view} />
+        </>
+      ) : (
+        <Grey value={{ unknown }} />
+      )}
+      <details class="backup-full" open={view.cannot.read !== null}>
+        <summary>When to replace all data instead</summary>
+        <p>
+          Do that if the servers have lost their data or do not start, or if clients must never see
+          a half-restored tree. It stops the servers, and ends all sessions.
+        </p>
+        <pre class="note">
+          <Plain text={view.fullRestore} />
+        </pre>
+      </details>
+    </section>
+  );
+}
+
+function NoArchive(): JSX.Element {
+  const { ensemble } = useSession();
+  const servers = /:\d/u.test(ensemble) ? ensemble : "<servers>";
+  return (
+    <section class="card stack backup-none">
+      <h2>This console has no archive</h2>
+      <p>
+        An archive keeps every moment of the ensemble. With one, you can undo a deletion here, or
+        take a part of the tree back to any time. It also works with Apache ZooKeeper.
+      </p>
+      <p>Keep an archiver running. It writes to a folder, or to s3://bucket/prefix:</p>
+      <pre class="note">ensemble backup archive /backups -s {servers}</pre>
+      <p>Then start a console with the same place:</p>
+      <pre class="note">ensemble console --archive /backups -s {servers}</pre>
+      <p class="weak">Without an archive, Export in the tree saves nodes as a file.</p>
+    </section>
+  );
+}

@@ -1,0 +1,119 @@
+/** Shows what an import or a restore would change, asks for consent, and shows the result. */
+import type { JSX } from "preact";
+import { useEffect, useRef, useState } from "preact/hooks";
+import { formatBytes, formatCount } from "../../../base/index.ts";
+import type { Change, Comparison, Excerpt } from "../../api/imports.ts";
+import { hrefOf } from "../kit/address.ts";
+import { Plain, Time, countOf } from "../kit/text.tsx";
+import { Pager } from "./pager.tsx";
+import type { Import } from "./use-import.ts";
+
+const PAGE_LENGTH = 8;
+
+const badges: Readonly<Record<Change["type"], readonly [look: string, text: string]>> = {
+  delete: ["bad", "delete"],
+  setData: ["warn", "value"],
+  setAcl: ["warn", "ACL"],
+  create: ["good", "create"],
+  raise: ["", "counter"],
+};
+
+export function ComparisonView({ of }: { readonly of: Comparison }): JSX.Element {
+  const { created, changed, deleted, unchanged, extra, changes, unlisted } = of;
+  const [from, setFrom] = useState(0);
+  const counts = [
+    ["good", created, "to create"],
+    ["warn", changed, "to change"],
+    ["bad", deleted, "to delete"],
+    ["", unchanged + extra, "to keep"],
+  ] as const;
+  return (
+    <section class="stack" aria-label="Comparison">
+      <ul class="backup-counts">
+        {counts.map(([look, count, text]) => (
+          <li>
+            <strong class={count > 0 ? look : "weak"}>{formatCount(count)}</strong> {text}
+          </li>
+        ))}
+      </ul>
+      <p class="weak">
+        Compared <Plain text={of.path} /> with the nodes of <Time ms={of.timeMs} /> ({of.zxid}).
+        {extra > 0 && ` This keeps ${countOf(extra, "node")} that only the servers have.`}
+        {unlisted > 0 && ` The list leaves out ${countOf(unlisted, "change")}.`}
+      </p>
+      {!of.isConsistent && (
+        <p class="note warn">Others wrote during the export, so its nodes are not of one moment.</p>
+      )}
+      {changes.length === 0 ? (
+        <p class="note">There is nothing to do with these choices.</p>
+      ) : (
+        <ul class="backup-changes" aria-label="Changes">
+          {changes.slice(from, from + PAGE_LENGTH).map(({ type, path, before, after }) => (
+            <li>
+              <span class={`badge ${badges[type][0]}`}>{badges[type][1]}</span>
+              <span class="mono">
+                <Plain text={path} />
+              </span>
+              <Side name="now" of={before} />
+              <Side name="after" of={after} />
+            </li>
+          ))}
+        </ul>
+      )}
+      <Pager of="changes" from={from} length={PAGE_LENGTH} total={changes.length} go={setFrom} />
+    </section>
+  );
+}
+
+function Side({ name, of }: { name: string; of: Excerpt | null }): JSX.Element | null {
+  if (of === null) return null;
+  const { text, bytes } = of;
+  const size = bytes === 0 ? "empty" : bytes !== null && formatBytes(bytes);
+  return (
+    <>
+      <span class="weak">{name}</span>
+      <span>
+        {text !== null && text !== "" && (
+          <code>
+            <Plain text={text} />{" "}
+          </code>
+        )}
+        <span class="weak">
+          {text === null && "binary, "}
+          {size}
+        </span>
+      </span>
+    </>
+  );
+}
+
+/** Asks for the number, as a deletion does: it cannot be typed without being read. */
+export function Consent({ job }: { readonly job: Import }): JSX.Element | null {
+  if (job.affected === 0 || job.isWriting) return null;
+  return (
+    <label class="field">
+      This affects {countOf(job.affected, "node")}. Type that number to go on
+      <input inputMode="numeric" onInput={(event) => job.onTyped(event.currentTarget.value)} />
+    </label>
+  );
+}
+
+/** Takes the focus, because the field that had it is gone. */
+export function Outcome(props: {
+  readonly verb: string;
+  readonly of: NonNullable<Import["outcome"]>;
+  readonly onLeave?: () => void;
+}): JSX.Element {
+  const { path, created, changed, deleted } = props.of;
+  const note = useRef<HTMLParagraphElement | null>(null);
+  useEffect(() => note.current?.focus(), []);
+  return (
+    <p ref={note} class="note good" tabIndex={-1}>
+      {props.verb} <Plain text={path} />: {formatCount(created)} created, {formatCount(changed)}{" "}
+      changed, {formatCount(deleted)} deleted.{" "}
+      <a href={hrefOf("tree", path)} onClick={props.onLeave}>
+        Show it in the tree
+      </a>
+    </p>
+  );
+}

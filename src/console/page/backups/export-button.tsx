@@ -1,0 +1,67 @@
+/** Downloads a subtree as the file that `ensemble export` writes. */
+import type { JSX } from "preact";
+import { useState } from "preact/hooks";
+import { formatCount } from "../../../base/index.ts";
+import type { Step, When } from "../../api/backups.ts";
+import type { Exported } from "../../api/imports.ts";
+import { Button } from "../kit/button.tsx";
+import { Problem, announce, countOf } from "../kit/text.tsx";
+import { useAction } from "../kit/use-action.ts";
+import { Working, doneOf } from "./job.tsx";
+
+/** The browser must have begun to save the file by then. */
+const KEEP_FILE_MS = 60_000;
+
+interface Props {
+  readonly path: string;
+  /** A moment of a backup; null for the running servers. */
+  readonly when: When | null;
+  readonly blockedBy?: string | null;
+}
+
+export function ExportButton({ path, when, blockedBy }: Props): JSX.Element {
+  const { run, isRunning, failure } = useAction("exportNodes");
+  const [step, setStep] = useState<Step<Exported>>();
+  const download = async (): Promise<void> => {
+    const pieces: string[] = [];
+    setStep(undefined);
+    const last = await run({ path, when }, (line) => {
+      if ("text" in line) pieces.push(line.text);
+      else setStep(line);
+    });
+    if (last === undefined || !("done" in last)) return;
+    const name = path.replace(/[^\w.-]+/gu, "-").replace(/^[.-]+|-+$/gu, "");
+    save(
+      new Blob(pieces, { type: "application/x-ndjson" }),
+      `${name.slice(-100) || "nodes"}.jsonl`,
+    );
+    announce(describe(last.done));
+  };
+  const done = doneOf(step);
+  return (
+    <>
+      <Button
+        needs="read"
+        blockedBy={isRunning ? "Exporting" : blockedBy}
+        onClick={() => void download()}
+      >
+        {when === null ? "Export" : "Download as a file"}
+      </Button>
+      {isRunning && <Working step={step} />}
+      {done && <span class={done.isConsistent ? "weak" : "warn"}>{describe(done)}</span>}
+      <Problem of={failure} />
+    </>
+  );
+}
+
+function describe({ nodeCount, ephemeralCount, isConsistent }: Exported): string {
+  const left = ephemeralCount === 0 ? "" : `, without ${formatCount(ephemeralCount)} ephemeral`;
+  const doubt = isConsistent ? "" : " Others kept writing, so they are not of one moment.";
+  return `Exported ${countOf(nodeCount, "node")}${left}.${doubt}`;
+}
+
+function save(file: Blob, name: string): void {
+  const href = URL.createObjectURL(file);
+  Object.assign(document.createElement("a"), { href, download: name }).click();
+  setTimeout(() => URL.revokeObjectURL(href), KEEP_FILE_MS);
+}

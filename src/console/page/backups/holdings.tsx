@@ -1,0 +1,159 @@
+/** Shows what the backups hold, and makes another one. */
+import type { JSX } from "preact";
+import { useState } from "preact/hooks";
+import { formatBytes, formatCount, formatDuration, orDash } from "../../../base/index.ts";
+import type { BackupsView, Holdings, Step } from "../../api/backups.ts";
+import { Button } from "../kit/button.tsx";
+import { Dialog } from "../kit/dialog.tsx";
+import { Grey, Plain, Problem, Time, announce, countOf, isUnknown } from "../kit/text.tsx";
+import { useAction } from "../kit/use-action.ts";
+import { Working, doneOf } from "./job.tsx";
+import { Pager } from "./pager.tsx";
+
+const RANGES_MAX = 4;
+const PAGE_LENGTH = 6;
+/** A running archiver is a second or two behind. */
+const LATE_MS = 60_000;
+
+export function Summary({ view }: { readonly view: BackupsView }): JSX.Element {
+  const { ranges, behindMs, verifiedMs } = view;
+  const older = ranges.length - RANGES_MAX;
+  return (
+    <section class="card stack" aria-label="Archive">
+      <h2>Archive</h2>
+      <dl class="facts">
+        <dt>Moments</dt>
+        <dd>
+          {ranges.length === 0 && "None yet"}
+          {older > 0 && <div class="weak">{countOf(older, "older range")}, and</div>}
+          {ranges.slice(-RANGES_MAX).map(({ fromMs, toMs }) => (
+            <div>
+              <Time ms={fromMs} />
+              {toMs > fromMs && (
+                <>
+                  {" "}
+                  to <Time ms={toMs} />
+                </>
+              )}
+            </div>
+          ))}
+          {ranges.length > 1 && <span class="badge warn">{countOf(ranges.length - 1, "gap")}</span>}
+        </dd>
+        <dt>State</dt>
+        <dd>{isUnknown(behindMs) ? <Grey value={behindMs} /> : <Behind ms={behindMs} />}</dd>
+        <dt>Last drill</dt>
+        <dd>
+          {isUnknown(verifiedMs) && <Grey value={verifiedMs} />}
+          {typeof verifiedMs === "number" && <Time ms={verifiedMs} ago />}
+          {verifiedMs === null && "Never restored as a test"}
+        </dd>
+        <dt>Place</dt>
+        <dd class="mono">
+          <Plain text={view.place} />
+        </dd>
+        {view.archive !== null && (
+          <>
+            <dt>Ensemble</dt>
+            <dd class="mono">
+              <Plain text={view.archive} />
+            </dd>
+          </>
+        )}
+      </dl>
+    </section>
+  );
+}
+
+function Behind({ ms }: { readonly ms: number }): JSX.Element {
+  if (ms === 0) return <span class="badge good">up to date</span>;
+  const text = `${formatDuration(Math.ceil(ms / 1000) * 1000)} behind`;
+  if (ms < LATE_MS) return <span class="badge">{text}</span>;
+  return (
+    <>
+      <span class="badge warn">{text}</span> Newer changes are in no backup. Does an archiver run?
+    </>
+  );
+}
+
+export function Warnings({ of: { warnings } }: { readonly of: Holdings }): JSX.Element {
+  return (
+    <>
+      {warnings.map((text) => (
+        <p class="note warn">
+          <Plain text={text} />
+        </p>
+      ))}
+    </>
+  );
+}
+
+export function Bases({ view, onAdded }: { view: BackupsView; onAdded: () => void }): JSX.Element {
+  const { bases, cannot } = view;
+  const [step, setStep] = useState<Step<null>>();
+  const [asks, setAsks] = useState(false);
+  const { run, isRunning, failure } = useAction("backUp");
+  const backUp = async (): Promise<void> => {
+    setAsks(false);
+    setStep(undefined);
+    if (doneOf(await run({}, setStep)) === undefined) return;
+    announce("The backup is complete");
+    onAdded();
+  };
+  return (
+    <section class="card stack" aria-label="Full backups">
+      <div class="row">
+        <h2 class="grow">Full backups</h2>
+        <Button
+          needs="edit"
+          blockedBy={isRunning ? "A backup is running" : cannot.backUp}
+          onClick={() => setAsks(true)}
+        >
+          Back up now…
+        </Button>
+      </div>
+      {asks && (
+        <Dialog
+          title="Back up now"
+          onClose={() => setAsks(false)}
+          onSubmit={() => void backUp()}
+          actions={<Button look="primary">Back up</Button>}
+        >
+          <p>The leader sends all its data once, while it keeps serving. No node changes.</p>
+        </Dialog>
+      )}
+      {isRunning && <Working step={step} />}
+      {doneOf(step) === null && <p class="note good">The backup is complete.</p>}
+      <Problem of={failure} />
+      {bases.length === 0 ? <p class="weak">There is none yet.</p> : <BaseTable bases={bases} />}
+    </section>
+  );
+}
+
+function BaseTable({ bases }: Pick<Holdings, "bases">): JSX.Element {
+  const [from, setFrom] = useState(0);
+  return (
+    <>
+      <table>
+        <thead>
+          <tr>
+            <th>Time</th>
+            <th class="number">Nodes</th>
+            <th class="number">Size</th>
+          </tr>
+        </thead>
+        <tbody>
+          {bases.slice(from, from + PAGE_LENGTH).map(({ timeMs, nodeCount, bytes }) => (
+            <tr>
+              <td>
+                <Time ms={timeMs} />
+              </td>
+              <td class="number">{orDash(nodeCount, formatCount)}</td>
+              <td class="number">{orDash(bytes, formatBytes)}</td>
+            </tr>
+          ))}
+        </tbody>
+      </table>
+      <Pager of="backups" from={from} length={PAGE_LENGTH} total={bases.length} go={setFrom} />
+    </>
+  );
+}

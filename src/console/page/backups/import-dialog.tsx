@@ -1,0 +1,103 @@
+/** Imports a file that an export has written, after a comparison. */
+import type { JSX } from "preact";
+import { useMemo, useRef, useState } from "preact/hooks";
+import type { ImportOrder } from "../../api/imports.ts";
+import { Button } from "../kit/button.tsx";
+import { Dialog } from "../kit/dialog.tsx";
+import { Failure } from "../kit/request.ts";
+import { Plain, Problem } from "../kit/text.tsx";
+import { ComparisonView, Consent, Outcome } from "./comparison.tsx";
+import { Working } from "./job.tsx";
+import { MannerOptions, Options } from "./options.tsx";
+import type { Manner } from "./options.tsx";
+import { useImport } from "./use-import.ts";
+
+/** As Base64, this is nearly the largest input that the console takes. */
+const FILE_MB_MAX = 90;
+
+type Upload = Pick<ImportOrder, "from" | "content">;
+
+export function ImportDialog({
+  path,
+  onClose,
+}: {
+  path: string;
+  onClose: () => void;
+}): JSX.Element {
+  const { upload, failure, choose } = useUpload();
+  const [to, setTo] = useState<string | null>(null);
+  const [manner, setManner] = useState<Manner>({ mode: "overwrite", counters: true });
+  const order = useMemo(() => upload && { ...upload, path: to, ...manner }, [upload, to, manner]);
+  const job = useImport(order);
+  const { comparison, outcome } = job;
+  const action = comparison ? (
+    <Button look={comparison.deleted > 0 ? "danger" : "primary"} blockedBy={job.blockedBy}>
+      Import
+    </Button>
+  ) : (
+    <Button look="primary" blockedBy={order === null ? "Choose a file first" : null}>
+      Compare
+    </Button>
+  );
+  return (
+    <Dialog
+      title="Import a file"
+      onClose={onClose}
+      onSubmit={comparison ? job.write : job.compare}
+      // Cancel would be a false promise while the changes are written.
+      actions={outcome || job.isWriting ? undefined : action}
+    >
+      <fieldset class="stack" disabled={job.isWriting} hidden={outcome !== undefined}>
+        <label class="field">
+          A file from Export or from ensemble export
+          <input type="file" onChange={(event) => choose(event.currentTarget.files?.[0])} />
+        </label>
+        <Options
+          label="Place"
+          value={to}
+          options={[
+            [null, "To the path that it was exported from"],
+            [
+              path,
+              <>
+                To this node: <Plain text={path} />
+              </>,
+            ],
+          ]}
+          onChange={setTo}
+        />
+        <MannerOptions source="file" manner={manner} onChange={setManner} />
+      </fieldset>
+      {comparison && <ComparisonView of={comparison} />}
+      <Consent job={job} />
+      {(job.isComparing || job.isWriting) && <Working step={job.step} />}
+      {outcome && <Outcome verb="Imported" of={outcome} onLeave={onClose} />}
+      <Problem of={failure ?? job.failure} />
+    </Dialog>
+  );
+}
+
+/** Reads the bytes of a file. The console decodes them, as the command does. */
+function useUpload() {
+  const [state, setState] = useState<{ upload?: Upload; failure?: Failure }>({});
+  const reading = useRef<FileReader | null>(null);
+  const fail = (message: string): void => setState({ failure: new Failure("badInput", message) });
+  const choose = (file: File | undefined): void => {
+    reading.current?.abort();
+    setState({});
+    if (file === undefined) return;
+    const { name, size } = file;
+    if (size > FILE_MB_MAX * 1e6) {
+      fail(`'${name}' has more than ${FILE_MB_MAX} MB: use 'ensemble import' for it`);
+      return;
+    }
+    const reader = (reading.current = new FileReader());
+    reader.onerror = () => fail(`The browser cannot read '${name}'`);
+    reader.onload = () => {
+      const url = typeof reader.result === "string" ? reader.result : "";
+      setState({ upload: { from: { kind: "file", name }, content: url.split(",")[1] ?? "" } });
+    };
+    reader.readAsDataURL(file);
+  };
+  return { upload: state.upload ?? null, failure: state.failure, choose };
+}

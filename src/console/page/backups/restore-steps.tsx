@@ -1,0 +1,151 @@
+/** A restore into the running ensemble, in four steps. Only the last one changes anything. */
+import type { ComponentChildren, JSX } from "preact";
+import { useMemo, useState } from "preact/hooks";
+import type { BackupsView } from "../../api/backups.ts";
+import type { ImportOrder } from "../../api/imports.ts";
+import { Button } from "../kit/button.tsx";
+import { Problem } from "../kit/text.tsx";
+import { ComparisonView, Consent, Outcome } from "./comparison.tsx";
+import { ExportButton } from "./export-button.tsx";
+import { Warnings } from "./holdings.tsx";
+import { Working } from "./job.tsx";
+import { MannerOptions, Options } from "./options.tsx";
+import type { Manner } from "./options.tsx";
+import { useImport } from "./use-import.ts";
+import type { Import } from "./use-import.ts";
+import { WhenStep } from "./when-step.tsx";
+import type { Moment } from "./when-step.tsx";
+
+export function RestoreSteps({ view }: { readonly view: BackupsView }): JSX.Element {
+  const way = view.cannot.findDeletions === null ? "deletion" : "time";
+  const [moment, setMoment] = useState<Moment>({
+    way,
+    when: way === "time" ? { kind: "latest" } : null,
+  });
+  const [path, setPath] = useState("");
+  const [manner, setManner] = useState<Manner>({ mode: "missing", counters: true });
+  const { when } = moment;
+  const order = useMemo((): ImportOrder | null => {
+    return when === null || path === ""
+      ? null
+      : { from: { kind: "backup", when }, path, ...manner };
+  }, [when, path, manner]);
+  const job = useImport(order);
+  const lacking =
+    (when === null && "Choose a moment first") || (path === "" && "Name a path first");
+  const choose = (chosen: Moment, deleted?: string): void => {
+    setMoment(chosen);
+    if (deleted !== undefined) setPath(deleted);
+  };
+  return (
+    <ol class="backup-steps">
+      <Step title="When" isLocked={job.isWriting}>
+        <WhenStep view={view} moment={moment} onChange={choose} />
+      </Step>
+      <Step title="What" isLocked={job.isWriting} onSubmit={job.compare}>
+        <What path={path} onChange={setPath} />
+        <MannerOptions source="backup" manner={manner} onChange={setManner} />
+      </Step>
+      <Step title="Compare" isLocked={job.isWriting} onSubmit={job.compare}>
+        <div class="row">
+          <Button
+            needs="read"
+            {...(!job.comparison && { look: "primary" })}
+            blockedBy={lacking || null}
+          >
+            Compare
+          </Button>
+          {job.comparison ? (
+            <ExportButton path={path} when={{ kind: "zxid", zxid: job.comparison.zxid }} />
+          ) : (
+            <span class="weak">This changes nothing.</span>
+          )}
+        </div>
+        {job.isComparing && <Working step={job.step} />}
+        <Problem of={job.failure} />
+        {job.comparison && <ComparisonView of={job.comparison} />}
+      </Step>
+      <Step title="Restore" onSubmit={job.write}>
+        <LastStep view={view} job={job} />
+      </Step>
+    </ol>
+  );
+}
+
+function Step(props: {
+  readonly title: string;
+  readonly children: ComponentChildren;
+  readonly isLocked?: boolean;
+  readonly onSubmit?: () => void;
+}): JSX.Element {
+  const submit = (event: Event): void => {
+    event.preventDefault();
+    props.onSubmit?.();
+  };
+  return (
+    <li>
+      <h3>{props.title}</h3>
+      <form onSubmit={submit}>
+        <fieldset class="stack" disabled={props.isLocked === true}>
+          {props.children}
+        </fieldset>
+      </form>
+    </li>
+  );
+}
+
+function What({ path, onChange }: { path: string; onChange: (path: string) => void }): JSX.Element {
+  const [isTyping, setIsTyping] = useState(false);
+  // Every path begins with the root's.
+  const isAll = path === "/" && !isTyping;
+  return (
+    <div class="row">
+      <Options
+        label="What"
+        look="row"
+        value={isAll}
+        options={[
+          [true, "Everything"],
+          [false, "A node and all below it"],
+        ]}
+        onChange={(all) => {
+          setIsTyping(false);
+          onChange(all ? "/" : "");
+        }}
+      />
+      <input
+        class="mono backup-path"
+        aria-label="Path"
+        placeholder="/app/config"
+        spellcheck={false}
+        autocapitalize="off"
+        hidden={isAll}
+        value={path}
+        onInput={(event) => {
+          setIsTyping(true);
+          onChange(event.currentTarget.value);
+        }}
+      />
+    </div>
+  );
+}
+
+function LastStep({ view, job }: { view: BackupsView; job: Import }): JSX.Element {
+  if (job.outcome) return <Outcome verb="Restored" of={job.outcome} />;
+  if (job.isWriting) return <Working step={job.step} />;
+  return (
+    <>
+      {job.affected > 0 && <Warnings of={view} />}
+      <div class="row backup-last">
+        <Consent job={job} />
+        <Button
+          needs="edit"
+          look={job.comparison?.deleted ? "danger" : "primary"}
+          blockedBy={job.blockedBy}
+        >
+          Restore
+        </Button>
+      </div>
+    </>
+  );
+}

@@ -1,0 +1,83 @@
+/** The state of an import or a restore: compare, confirm, write. Another order begins again. */
+import { useLayoutEffect, useState } from "preact/hooks";
+import type { Step } from "../../api/backups.ts";
+import type { Comparison, Counts, ImportOrder } from "../../api/imports.ts";
+import type { Failure } from "../kit/request.ts";
+import { announce, countOf } from "../kit/text.tsx";
+import { useAction } from "../kit/use-action.ts";
+import { doneOf } from "./job.tsx";
+
+export interface Import {
+  readonly comparison: Comparison | undefined;
+  /** The number of nodes that would be created, changed or deleted. */
+  readonly affected: number;
+  readonly outcome: (Counts & { readonly path: string }) | undefined;
+  readonly step: Step<unknown> | undefined;
+  readonly isComparing: boolean;
+  readonly isWriting: boolean;
+  readonly failure: Failure | undefined;
+  /** Why the changes cannot be written now. */
+  readonly blockedBy: string | null;
+  readonly onTyped: (text: string) => void;
+  readonly compare: () => void;
+  readonly write: () => void;
+}
+
+/** @param order null while it is incomplete. It must stay the same object until it changes. */
+export function useImport(order: ImportOrder | null): Import {
+  const [comparing, writing] = [useAction("compareImport"), useAction("importNodes")];
+  const [shown, setShown] = useState<Partial<Pick<Import, "comparison" | "outcome">>>({});
+  const [step, setStep] = useState<Step<unknown>>();
+  const [typed, onTyped] = useState("");
+  const reset = (): void => {
+    comparing.stop();
+    writing.stop();
+    setShown({});
+    setStep(undefined);
+    onTyped("");
+  };
+  useLayoutEffect(reset, [order]);
+  const { comparison, outcome } = shown;
+  const affected = comparison === undefined ? 0 : countAffected(comparison);
+  const blockedBy =
+    (writing.isRunning && "The changes are being written") ||
+    (comparison === undefined && "Compare first") ||
+    (affected === 0 && "Nothing differs") ||
+    (typed.replace(/\D/gu, "") !== String(affected) && "Type the number first") ||
+    null;
+  const compare = async (): Promise<void> => {
+    if (order === null || writing.isRunning) return;
+    reset();
+    const found = doneOf(await comparing.run(order, setStep));
+    if (found === undefined) return;
+    setShown({ comparison: found });
+    announce(`Compared: ${countOf(countAffected(found), "node")} would change`);
+  };
+  const write = async (): Promise<void> => {
+    if (order === null || comparison === undefined || blockedBy !== null) return;
+    const { path, zxid, fingerprint } = comparison;
+    // The newest moment may be another one by now.
+    const from: ImportOrder["from"] =
+      order.from.kind === "file" ? order.from : { kind: "backup", when: { kind: "zxid", zxid } };
+    setStep(undefined);
+    const counts = doneOf(await writing.run({ ...order, from, path, fingerprint }, setStep));
+    setShown(counts === undefined ? {} : { outcome: { ...counts, path } });
+  };
+  return {
+    comparison,
+    affected,
+    outcome,
+    step,
+    isComparing: comparing.isRunning,
+    isWriting: writing.isRunning,
+    failure: comparing.failure ?? writing.failure,
+    blockedBy,
+    onTyped,
+    compare: () => void compare(),
+    write: () => void write(),
+  };
+}
+
+function countAffected({ created, changed, deleted }: Counts): number {
+  return created + changed + deleted;
+}

@@ -1,0 +1,265 @@
+/** Export, import and the page Backups in Chromium, on real servers with a running archiver. */
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import type { Page } from "playwright-core";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+import {
+  FolderStore,
+  findMembers,
+  findStretches,
+  openArchive,
+  runArchiver,
+} from "../../../src/backup/index.ts";
+import type { ArchiverEvent } from "../../../src/backup/index.ts";
+import type { EnsembleClient } from "../../../src/client/index.ts";
+import type { ImportOrder } from "../../../src/console/api/imports.ts";
+import { connect } from "../../support/strict-client.ts";
+import { TestEnsemble, eventually } from "../support/test-ensemble.ts";
+import {
+  PHONE,
+  describeInBrowser,
+  expectAccessible,
+  expectText,
+  openPage,
+  takePicture,
+} from "./support/browser.ts";
+import { ConsoleProcess } from "./support/console-process.ts";
+import { finish } from "./support/finish-job.ts";
+
+const IDENTITY = "6f1c2b9e-4d0a-4c57-9a3e-2b7d5e8f1a40";
+const HOSTILE = "<img src=x onerror=alert(1)>\u202egnp.exe";
+
+const button = (page: Page, name: string) => page.getByRole("button", { name, exact: true });
+const region = (page: Page, name: string) => page.getByRole("region", { name, exact: true });
+const counts = (...[created, changed, deleted, kept]: number[]) =>
+  new RegExp(
+    `^${created} to create\\s+${changed} to change\\s+${deleted} to delete\\s+${kept} to`,
+    "u",
+  );
+
+async function confirm(page: Page, count: number, verb: string): Promise<void> {
+  await page.getByLabel("Type that number").fill(String(count));
+  await button(page, verb).click();
+}
+
+describeInBrowser("backups", () => {
+  let folder: string;
+  let ensemble: TestEnsemble;
+  const stop = new AbortController();
+  let archiving: Promise<void>;
+  let client: EnsembleClient;
+  let site: ConsoleProcess;
+  const put = (path: string, data = "") => client.create(path, data, { parents: "persistent" });
+  const read = async (path: string) => {
+    await client.sync(path);
+    return (await client.exists(path)) && (await client.getData(path)).data?.toString();
+  };
+  const untilArchived = async (): Promise<void> => {
+    const [store, zxid] = [new FolderStore(folder), client.lastZxidSeen];
+    await eventually("everything is archived", async () => {
+      const stretches = await findStretches(store, await openArchive(store, IDENTITY));
+      return stretches.some(({ end }) => end.zxid >= zxid);
+    });
+  };
+  const startAnother = async (servers: string, ...flags: string[]): Promise<ConsoleProcess> => {
+    const other = await ConsoleProcess.start(servers, ...flags);
+    onTestFinished(() => other.stop());
+    return other;
+  };
+  const latest = (path: string): ImportOrder => {
+    return {
+      from: { kind: "backup", when: { kind: "latest" } },
+      path,
+      mode: "exact",
+      counters: true,
+    };
+  };
+
+  beforeAll(async () => {
+    folder = mkdtempSync(join(tmpdir(), "archive-"));
+    const config = { reconfigEnabled: true, tickTime: 2000, "ensemble.id": IDENTITY };
+    ensemble = await TestEnsemble.start(2, config);
+    const servers = ensemble.connectString();
+    const begun = Promise.withResolvers<ArchiverEvent>();
+    const clock = { wallMs: () => Date.now(), monotonicMs: () => performance.now() };
+    const options = { store: new FolderStore(folder), name: "unused", sid: 900n, clock };
+    archiving = runArchiver(
+      { ...options, findMembers: () => findMembers(servers) },
+      stop.signal,
+      (event) => {
+        if (event.kind === "following") begun.resolve(event);
+      },
+    );
+    [client, site] = await Promise.all([
+      connect(servers),
+      ConsoleProcess.start(servers, "--archive", folder),
+      begun.promise,
+    ]);
+  });
+
+  afterAll(async () => {
+    stop.abort();
+    await Promise.all([site.stop(), client.close(), archiving]);
+    await ensemble.dispose();
+    rmSync(folder, { recursive: true, force: true });
+  });
+
+  test("a deleted subtree is found, compared without a change, and restored", async () => {
+    await put("/billing/old-rates");
+    await client.delete("/billing/old-rates");
+    const topics = ["orders", "payments", "refunds", "shipments"].map(
+      (name) => `/kafka/topics/${name}`,
+    );
+    for (const topic of topics) await put(topic, '{"partitions":12,"replicas":3}');
+    await client.multi([...topics, "/kafka/topics"].map((path) => ({ type: "delete", path })));
+    await client.create("/kafka/controller", "2", { mode: "ephemeral" });
+    await untilArchived();
+    const page = await openPage(site, "/backups", { viewport: { width: 1280, height: 1140 } });
+    await page.getByRole("radio", { name: /\/kafka\/topics 5 nodes.*by session 0x/u }).check();
+    await button(page, "Compare").click();
+    await expectText(region(page, "Comparison"), counts(5, 0, 0, 0));
+    await expectText(region(page, "Archive"), IDENTITY);
+    expect(await read("/kafka/topics")).toBeNull();
+    expect(await button(page, "Restore").getAttribute("aria-disabled")).toBe("true");
+    await expectAccessible(page);
+    await takePicture(page, "backups");
+    await confirm(page, 5, "Restore");
+    await expectText(region(page, "Restore"), "Restored /kafka/topics: 5 created");
+    expect(await read("/kafka/topics/refunds")).toBe('{"partitions":12,"replicas":3}');
+    expect(await read("/kafka/controller")).toBe("2");
+  });
+
+  test("an export comes back as Windows saves it, and a stale plan is refused", async () => {
+    await put("/shop/limits", '{"ordersPerMinute":600}');
+    await put(`/shop/${HOSTILE}`, "<script>alert(1)</script>");
+    const page = await openPage(site, "/tree/shop");
+    const [download] = await Promise.all([
+      page.waitForEvent("download"),
+      button(page, "Export").click(),
+    ]);
+    expect(download.suggestedFilename()).toBe("shop.jsonl");
+    await expectText(region(page, "Node"), "Exported 3 nodes.");
+    const text = readFileSync(await download.path(), "utf8");
+    await client.setData("/shop/limits", '{"ordersPerMinute":6}');
+    await client.delete(`/shop/${HOSTILE}`);
+    await put("/shop/newer");
+
+    await button(page, "Import…").click();
+    const upload = async (buffer: Buffer): Promise<void> => {
+      await page
+        .getByLabel("A file from")
+        .setInputFiles({ name: "shop.jsonl", mimeType: "", buffer });
+      await button(page, "Compare").click();
+    };
+    await upload(Buffer.from(text.replace('"persistent"', '"lasting"')));
+    await expectText(page.getByRole("alert"), `'shop.jsonl', line 2: 'kind' is "lasting"`);
+    await page.getByLabel("Also delete").check();
+    await upload(Buffer.from(`\ufeff${text.replaceAll("\n", "\r\n")}`, "utf16le"));
+    const comparison = region(page, "Comparison");
+    await expectText(comparison, counts(1, 1, 1, 1));
+    await expectText(
+      comparison,
+      /now\s+\{"ordersPerMinute":6\}.*\s+after\s+\{"ordersPerMinute":600\}/u,
+    );
+    await expectText(comparison, String.raw`/shop/<img src=x onerror=alert(1)>\u{202e}gnp.exe`);
+    await expectText(comparison, "<script>alert(1)</script>");
+    await expectAccessible(page);
+
+    await client.setData("/shop/limits", '{"ordersPerMinute":7}');
+    await confirm(page, 3, "Import");
+    await expectText(page.getByRole("alert"), "Nothing was written");
+    expect([await read("/shop/newer"), await read(`/shop/${HOSTILE}`)]).toEqual(["", null]);
+    await button(page, "Compare").click();
+    await confirm(page, 3, "Import");
+    await expectText(page.getByRole("dialog"), "Imported /shop: 1 created, 1 changed, 1 deleted");
+    expect(await read("/shop/limits")).toBe('{"ordersPerMinute":600}');
+    expect(await read("/shop/newer")).toBeNull();
+    await expect.poll(() => site.log).toMatch(/Change made.*importNodes.*ada.*shop\.jsonl/u);
+
+    const from = { kind: "file", name: "shop.jsonl" } as const;
+    const copy = { ...latest("/copy"), from, content: Buffer.from(text).toString("base64") };
+    const { fingerprint } = await finish(site.call("compareImport", copy));
+    await site.call("importNodes", { ...copy, fingerprint });
+    expect(await read("/copy/limits")).toBe('{"ordersPerMinute":600}');
+  });
+
+  test("on a phone, a backup is made, and everything goes back to it", async () => {
+    await put(`/mail/${HOSTILE}`, "x".repeat(300));
+    const page = await openPage(site, "/backups", PHONE);
+    await button(page, "Back up now…").click();
+    await button(page, "Back up").click();
+    await expect
+      .poll(() => region(page, "Full backups").getByRole("row").count(), { timeout: 45_000 })
+      .toBe(3);
+    await client.setData(`/mail/${HOSTILE}`, `${"x".repeat(299)}y`);
+    await page.getByLabel("A backup").check();
+    await page.getByLabel("Everything").check();
+    await page.getByLabel("Also overwrite").check();
+    await button(page, "Compare").click();
+    await expectText(region(page, "Comparison"), /now\s+…x+y 300 B\s+after\s+…x+ 300 B/u);
+    await expectAccessible(page);
+    await confirm(page, 1, "Restore");
+    await expectText(region(page, "Restore"), "Restored /: 0 created, 1 changed");
+    expect(await read(`/mail/${HOSTILE}`)).toBe("x".repeat(300));
+
+    await page.getByLabel("A time").check();
+    await page.getByLabel("Time", { exact: true }).fill("2001-02-03T04:05:06");
+    await button(page, "Compare").click();
+    await expectText(page.getByRole("alert"), "The archive begins at");
+    await expectAccessible(page);
+  });
+
+  test("a console with a chroot sees only its own part of the archive", async () => {
+    await put("/tenant/old/a", "1");
+    await untilArchived();
+    await client.multi(["/tenant/old/a", "/tenant/old"].map((path) => ({ type: "delete", path })));
+    const [other] = await Promise.all([
+      startAnother(`${ensemble.connectString()}/tenant`, "--archive", folder),
+      untilArchived(),
+    ]);
+    const found = await finish(other.call("findDeletions", { hours: 1 }));
+    expect(found).toMatchObject([{ path: "/old", nodeCount: 2 }]);
+    const from = { kind: "backup", when: { kind: "before", zxid: found[0]!.zxid } } as const;
+    const { changes } = await finish(other.call("compareImport", { ...latest("/"), from }));
+    expect(changes.map(({ path }) => path)).toEqual(["/old", "/old/a"]);
+  });
+
+  test("another ensemble's archive is used only by name, with a warning", async () => {
+    const place = mkdtempSync(join(tmpdir(), "archive-"));
+    onTestFinished(() => rmSync(place, { recursive: true }));
+    const servers = ensemble.connectString();
+    const [own, named] = await Promise.all([
+      startAnother(servers, "--archive", place),
+      startAnother(servers, "--archive", place, "--ensemble", "other"),
+    ]);
+    const store = new FolderStore(place);
+    for (const name of await new FolderStore(folder).list(`${IDENTITY}/base`)) {
+      const bytes = readFileSync(join(folder, name));
+      const renamed = name.endsWith(".json")
+        ? bytes.toString().replaceAll(IDENTITY, "other")
+        : bytes;
+      await store.create(name.replace(IDENTITY, "other"), [Buffer.from(renamed)]);
+    }
+    const warning = (text: string): unknown[] => [expect.stringContaining(text)];
+    const nothing = { archive: null, bases: [], warnings: warning("only other archives: 'other'") };
+    expect(await own.call("backups", {})).toMatchObject(nothing);
+    await expect(own.call("compareImport", latest("/"))).rejects.toMatchObject({
+      code: "notFound",
+    });
+    const foreign = { archive: "other", warnings: warning("the data of another ensemble") };
+    expect(await named.call("backups", {})).toMatchObject(foreign);
+    await expect(named.call("backUp", {})).rejects.toThrow("No backup was made");
+  });
+
+  test("without an archive, the page says how to get one", async () => {
+    const bare = await startAnother(ensemble.connectString());
+    const page = await openPage(bare, "/backups");
+    await expectText(
+      page.getByRole("main"),
+      `backup archive /backups -s ${ensemble.connectString()}`,
+    );
+    await expectAccessible(page);
+    await expect(bare.call("compareImport", latest("/"))).rejects.toThrow("without --archive");
+  });
+});
