@@ -60,6 +60,14 @@ export class ConfigValues {
     return new Map([...this.#entries].map(([name, { value }]) => [name, value]));
   }
 
+  /** Returns where each entry is set: `file:line`, or the origin of a system property. */
+  sources(): Map<string, string> {
+    const sourceOf = ({ line, origin }: Property): string => {
+      return origin ?? (line === 0 ? "chosen by the server" : `${this.#file}:${line}`);
+    };
+    return new Map([...this.#entries].map(([name, entry]) => [name, sourceOf(entry)]));
+  }
+
   /** Returns the non-empty entries of a key family, such as `authProvider.*`, in file order. */
   family(name: string): readonly Property[] {
     assert(name.endsWith(".*"), "a family's name ends in .*");

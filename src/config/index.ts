@@ -10,7 +10,14 @@ export { decodeProperties } from "./decode-properties.ts";
 export { describeConfigKeys } from "./describe-config-keys.ts";
 export { editProperties } from "./edit-properties.ts";
 export { FOUR_LETTER_WORDS, parseFourLetterWords } from "./four-letter-words.ts";
-export { CONFIG_KEYS, findConfigKey, formatProperty, isUsedText } from "./keys/index.ts";
+export {
+  CONFIG_KEYS,
+  CONFIG_SECTIONS,
+  findConfigKey,
+  formatProperty,
+  isUsedText,
+} from "./keys/index.ts";
+export type { ConfigKey } from "./keys/index.ts";
 export type { IdentityLimits, LimitRule, Limits } from "./identity-limits.ts";
 export { readJvmFlags } from "./jvm-flags.ts";
 export type { JvmFlags } from "./jvm-flags.ts";
@@ -38,3 +45,4 @@ export type {
   TlsSettings,
 } from "./port-tls.ts";
 export { isSecretSetting } from "./shown-entries.ts";
+export { findUnsafeSettings, seriousWarnings } from "./unsafe-settings.ts";

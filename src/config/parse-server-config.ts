@@ -68,6 +68,7 @@ export function parseServerConfig(
     file,
     live: readLiveSettings(values, times.tickTimeMs, { quorumTls, saslGuests }),
     settings: values.texts(),
+    settingSources: values.sources(),
     settingsDigest: null,
     dataDir,
     ...times,

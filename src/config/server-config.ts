@@ -57,6 +57,8 @@ export interface ServerConfig {
    * members' lines.
    */
   readonly settings: ReadonlyMap<string, string>;
+  /** The place that sets each of these keys, such as `zoo.cfg:9` or `JVMFLAGS`. */
+  readonly settingSources: ReadonlyMap<string, string>;
   /**
    * Digest by which the program that wrote the settings recognises them; null if no program needs
    * it.

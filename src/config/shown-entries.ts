@@ -5,7 +5,9 @@ import type { Property } from "./properties.ts";
 type ShownEntry = readonly [key: string, value: string];
 
 export function showEntry({ key, value }: Property): ShownEntry {
-  return [key, isSecretSetting(key, value) ? "***" : value];
+  // A key set may include private keys by mistake, and the query of a URL may be a token.
+  if (isSecretSetting(key, value) || key.endsWith("ensemble.jwt.keys")) return [key, "***"];
+  return [key, value.replace(/^(https?:[^?]*\?).+/isu, "$1***")];
 }
 
 export function isSecretSetting(key: string, value: string): boolean {

@@ -3,3 +3,5 @@ export { nullLogger } from "./logger.ts";
 export type { LogFields, Logger } from "./logger.ts";
 export { Summary } from "./summary.ts";
 export { SampledTimer } from "./sampled-timer.ts";
+export { nextRate } from "./rate.ts";
+export type { Rate } from "./rate.ts";

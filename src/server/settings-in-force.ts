@@ -31,7 +31,7 @@ export class SettingsInForce {
   readonly #tls: ServerTls | undefined;
   readonly #settings: Map<string, string>;
   #awaitingRestart: readonly string[] = [];
-  #digest: string | null;
+  #newest: ServerConfig;
   #rereadKeys: () => void = () => undefined;
   #changed: (reloaded: Reloaded) => void = () => undefined;
 
@@ -42,7 +42,7 @@ export class SettingsInForce {
     this.#read = read;
     this.#logger = logger;
     this.#settings = new Map(config.settings);
-    this.#digest = config.settingsDigest;
+    this.#newest = config;
   }
 
   /** The text of each key that is set and in force. Includes secrets. */
@@ -57,7 +57,12 @@ export class SettingsInForce {
 
   /** `ServerConfig.settingsDigest` of the configuration that was read last. */
   get digest(): string | null {
-    return this.#digest;
+    return this.#newest.settingsDigest;
+  }
+
+  /** The configuration that was read last. Some of it may wait for a restart. */
+  get newest(): ServerConfig {
+    return this.#newest;
   }
 
   /** Sets what rereads the keys of the disk at each reload. It may throw a ConfigError. */
@@ -96,7 +101,7 @@ export class SettingsInForce {
       this.#changed({ applied, awaitingRestart });
     }
     this.#awaitingRestart = awaitingRestart;
-    this.#digest = next.settingsDigest;
+    this.#newest = next;
     this.#logger.info("Settings were reread", { applied, awaitingRestart });
     return { applied, awaitingRestart };
   }

@@ -172,6 +172,10 @@ export class DataTree implements SnapshotSource {
     return Array.from(this.#store.ephemerals.ofSession(sessionId));
   }
 
+  ephemeralCountOf(sessionId: bigint): number {
+    return this.#store.ephemerals.ofSession(sessionId).size;
+  }
+
   /** Returns the bytes that the paths of a session's nodes take in its closeSession transaction. */
   ephemeralBytesOf(sessionId: bigint): number {
     return this.#store.ephemerals.pathBytesOf(sessionId);

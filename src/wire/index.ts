@@ -151,3 +151,5 @@ export type { VolumeRecord } from "./volume-record.ts";
 export { WireError } from "./wire-error.ts";
 export { formatHex, makeZxid, zxidCounter, zxidEpoch } from "./zxid.ts";
 export { intAt, setIntAt } from "./big-endian.ts";
+export { MANY_WATCHES, SESSION_ORDERS, SessionPage, matchesFilter } from "./session-list.ts";
+export type { ListedSession, SessionOrder, SessionQuery } from "./session-list.ts";

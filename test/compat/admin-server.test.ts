@@ -123,10 +123,10 @@ describe("Ensemble's admin server, compared with ZooKeeper's", () => {
     const [theirs, ours] = await Promise.all(
       [apache, ensemble].map(({ ports }) => askAdmin(ports[0]!, "/commands")),
     );
-    // Ensemble has eleven commands that ZooKeeper does not have.
+    // Ensemble has fourteen commands that ZooKeeper does not have.
     const own =
-      /<a [^>]*>(accounts|events|host|member_state|reload|safety|samples|tls|tls_members|traffic|transfer_leadership)<\/a>\n<br\/>\n/gu;
-    expect(ours!.body.toString().match(own)).toHaveLength(11);
+      /<a [^>]*>(accounts|end_session|events|host|member_state|reload|safety|samples|sessions|settings|tls|tls_members|traffic|transfer_leadership)<\/a>\n<br\/>\n/gu;
+    expect(ours!.body.toString().match(own)).toHaveLength(14);
     expect(ours!.body.toString().replaceAll(own, "")).toBe(theirs!.body.toString());
   });
 

@@ -1,5 +1,6 @@
 /** The admin command `accounts`: the identities that use a server most. ZooKeeper has none. */
 import type { Account, Usage } from "../accounts/index.ts";
+import { refuseParameter } from "./admin-command.ts";
 import type { AdminCommand, CommandContext, CommandResult } from "./admin-command.ts";
 
 const figures: ReadonlyMap<string, keyof Usage> = new Map([
@@ -21,8 +22,12 @@ function listAccounts({ facts, parameters }: CommandContext): CommandResult {
   const by = parameters.get("by") ?? "requests";
   const top = parameters.get("top") ?? "100";
   const figure = figures.get(by);
-  if (figure === undefined) return refuse("by", `one of ${[...figures.keys()].join(", ")}`, by);
-  if (!/^[1-9]\d{0,3}$/u.test(top)) return refuse("top", "a whole number from 1 to 9999", top);
+  if (figure === undefined) {
+    return refuseParameter("by", `one of ${[...figures.keys()].join(", ")}`, by);
+  }
+  if (!/^[1-9]\d{0,3}$/u.test(top)) {
+    return refuseParameter("top", "a whole number from 1 to 9999", top);
+  }
   const { all } = facts.clients.accounts;
   all.sort((left, right) => right.usage[figure] - left.usage[figure]);
   return { data: { total: all.length, accounts: all.slice(0, Number(top)).map(describe) } };
@@ -40,9 +45,4 @@ function describe({ name, holder: { rule, limits }, usage }: Account): Record<st
       connections: limits.connections,
     },
   };
-}
-
-function refuse(parameter: string, expected: string, found: string): CommandResult {
-  const error = `${parameter}: expected ${expected}, found '${found}'`;
-  return { statusCode: 400, data: { error } };
 }

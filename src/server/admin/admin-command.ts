@@ -8,6 +8,8 @@ export interface CommandContext {
   readonly traceMask: TraceMask;
   /** Parameters of the query. If a name has several values, the first one counts. */
   readonly parameters: ReadonlyMap<string, string>;
+  /** Whether the caller has proved every permission on the root node. See `needsRoot`. */
+  readonly isRoot: boolean;
 }
 
 /** The result of a command. */
@@ -33,8 +35,13 @@ export interface AdminCommand {
   readonly method?: "POST" | "any";
   /** Whether the server must be serving clients. @default true */
   readonly needsServer?: boolean;
-  /** Whether the caller must have every permission on the root node. @default false */
-  readonly needsRoot?: boolean;
+  /**
+   * Whether the caller must have every permission on the root node. With `optional`, only a caller
+   * who sends credentials must.
+   *
+   * @default false
+   */
+  readonly needsRoot?: boolean | "optional";
   /**
    * Whether a server that is not serving clients answers with status 503. Otherwise it answers 200
    * with the error only in the text, as ZooKeeper does. This is for commands whose callers request
@@ -44,4 +51,9 @@ export interface AdminCommand {
    */
   readonly isStatusTrusted?: boolean;
   run(context: CommandContext): CommandResult | Promise<CommandResult>;
+}
+
+/** Returns the answer to a parameter with a wrong value. */
+export function refuseParameter(name: string, expected: string, found: string): CommandResult {
+  return { statusCode: 400, data: { error: `${name}: expected ${expected}, found '${found}'` } };
 }

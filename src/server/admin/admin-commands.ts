@@ -18,6 +18,7 @@ import { quorumCommands } from "./quorum-commands.ts";
 import { reportCommands } from "./report-commands.ts";
 import { safetyCommands } from "./safety-commands.ts";
 import type { ServerFacts } from "./server-facts.ts";
+import { createSessionCommands } from "./session-commands.ts";
 import { settingsCommands } from "./settings-commands.ts";
 import { createSnapshotCommands } from "./snapshot-commands.ts";
 import { createTlsCommands } from "./tls-commands.ts";
@@ -59,6 +60,7 @@ export class AdminCommands {
       ...pastCommands,
       ...settingsCommands,
       ...trafficCommands,
+      ...createSessionCommands(facts),
       ...createTlsCommands(),
       ...createHostCommands(facts),
       ...createSnapshotCommands(facts.config.admin, facts.clock, logger),
@@ -97,9 +99,10 @@ export class AdminCommands {
     const facts = this.#facts;
     const [mainName] = command.names;
     const { authInfo, refusal } = this.#judge(command, request);
+    const isRoot = isGuarded(command, request);
     const result: CommandResult =
       refusal === undefined
-        ? await command.run({ facts, traceMask: this.#traceMask, parameters })
+        ? await command.run({ facts, traceMask: this.#traceMask, parameters, isRoot })
         : { statusCode: refusal.statusCode, data: { error: refusal.error } };
     if (command.method === "POST") {
       const error = result.data?.["error"];
@@ -114,13 +117,14 @@ export class AdminCommands {
     return answer(refusal === undefined ? mainName : name, result);
   }
 
-  #judge(command: AdminCommand, { authorization, remoteAddress }: CommandRequest): Verdict {
+  #judge(command: AdminCommand, request: CommandRequest): Verdict {
+    const { authorization, remoteAddress } = request;
     const facts = this.#facts;
     if (facts.mode === null && command.needsServer !== false) {
       const statusCode = command.isStatusTrusted === true ? 503 : 200;
       return { authInfo: [], refusal: { statusCode, error: NOT_SERVING } };
     }
-    if (command.needsRoot !== true) return { authInfo: [] };
+    if (!isGuarded(command, request)) return { authInfo: [] };
     const verdict = judgeCaller(facts, authorization, remoteAddress);
     const { authInfo, refusal } = verdict;
     if (refusal !== undefined) {
@@ -129,6 +133,10 @@ export class AdminCommands {
     }
     return verdict;
   }
+}
+
+function isGuarded({ needsRoot }: AdminCommand, { authorization }: CommandRequest): boolean {
+  return needsRoot === "optional" ? authorization !== undefined : needsRoot === true;
 }
 
 function answer(command: string, result: CommandResult): CommandAnswer {

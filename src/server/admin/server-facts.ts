@@ -14,6 +14,7 @@ import type { ClientAuthenticator } from "../auth/index.ts";
 import type { ClientConnection } from "../clients/client-connection.ts";
 import type { ServerConfig } from "../../config/index.ts";
 import type { LeaderSessions } from "../sessions/leader-sessions.ts";
+import type { SessionService } from "../sessions/session-service.ts";
 import type { Leadership } from "../requests/leadership.ts";
 import type { MetricsService, ServerMetrics } from "../metrics/index.ts";
 import type { EnsembleView } from "../reconfig/index.ts";
@@ -44,6 +45,7 @@ export interface ClientSide {
   readonly accounts: Accounts;
   readonly traffic: Traffic;
   readonly leadership: Leadership;
+  readonly sessions: Pick<SessionService, "connectionOf" | "knows" | "end">;
   /** Tracks sessions and their expiry on a leader; undefined on other servers. */
   readonly leading: LeaderSessions | undefined;
 }

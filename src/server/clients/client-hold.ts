@@ -26,6 +26,11 @@ export class ClientHold {
     this.#connections = connections;
   }
 
+  /** Whether requests of clients are not taken. */
+  get isOn(): boolean {
+    return this.#state !== "none";
+  }
+
   /** Whether clients wait for the next leader. */
   get isKeeping(): boolean {
     return this.#state === "kept";

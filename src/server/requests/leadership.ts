@@ -42,6 +42,11 @@ export class Leadership {
     this.#options = options;
   }
 
+  /** Whether a hand-over runs, during which no request may go to the leader. */
+  get isChanging(): boolean {
+    return this.#options.hold.isOn;
+  }
+
   /** Hands over to `target`, or to any voter, and waits until there is a leader in service. */
   async handOver(target: bigint | undefined): Promise<HandOverOutcome> {
     const { replica, hold, clock, logger } = this.#options;

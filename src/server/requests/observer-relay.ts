@@ -123,10 +123,12 @@ export class ObserverRelay {
   #receiveRequest({ link, knowsHandOver }: Learner, packet: QuorumPacket): void {
     const { replica, toLeader } = this.#options;
     const request = readForwardedRequest(new JuteReader(packet.data ?? Buffer.alloc(0)));
-    const { sessionId, type } = request;
+    const { sessionId, cxid, type } = request;
+    // A server may end any session, as `end_session` does. Such a request has no number.
+    const isServersOwn = type === OpCode.closeSession && cxid === 0;
     if (type === OpCode.sync) replica.peer.syncSent({ link });
     else if (type === OpCode.createSession) this.#owners.set(sessionId, link);
-    else if (knowsHandOver && !this.#isOwner(link, sessionId)) {
+    else if (knowsHandOver && !isServersOwn && !this.#isOwner(link, sessionId)) {
       // The session has moved, but the leader cannot see that and would carry out the request.
       // ZooKeeper's observers are exempt, because they would wait for the answer permanently.
       this.#tellMoved(link, sessionId);

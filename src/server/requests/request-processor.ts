@@ -70,8 +70,8 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
   readonly metrics: ServerMetrics;
   readonly authenticator: ClientAuthenticator;
   readonly treeListener: TreeListener;
+  readonly sessions: SessionService;
   readonly #options: RequestProcessorOptions;
-  readonly #sessions: SessionService;
   readonly #connections = new Set<ClientConnection>();
   readonly #hold = new ClientHold(this.#connections);
   readonly #readOnly: ReadOnlyMode;
@@ -93,7 +93,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     this.#admission = new ClientAdmission(options, this.statistics);
     this.#readOnly = new ReadOnlyMode(config, clock.monotonicMs());
     this.authenticator = new ClientAuthenticator(config.auth, logger, options);
-    this.#sessions = new SessionService(
+    this.sessions = new SessionService(
       {
         sid,
         tickTimeMs: config.tickTimeMs,
@@ -132,7 +132,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
   /** Must be called once, before anything else. */
   attach(replica: Replica): void {
     const { clock, logger } = this.#options;
-    const sessions = this.#sessions;
+    const { sessions } = this;
     const router = new RequestRouter({ ...this.#options, replica, sessions });
     const leadership = new Leadership({ replica, router, hold: this.#hold, clock, logger });
     this.#attached = { replica, router, leadership };
@@ -159,7 +159,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
 
   /** The leader's tracking of sessions; undefined on other servers. */
   get leading(): LeaderSessions | undefined {
-    return this.#sessions.leading;
+    return this.sessions.leading;
   }
 
   /** Hands the leadership over. */
@@ -168,7 +168,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
   }
 
   get localSessionCount(): number {
-    return this.#sessions.localCount;
+    return this.sessions.localCount;
   }
 
   get watches(): WatchTable {
@@ -202,7 +202,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
       return;
     }
     connection.hasReadOnlyField = request.readOnly !== undefined;
-    this.#sessions.connect(connection, request);
+    this.sessions.connect(connection, request);
   }
 
   submit(connection: ClientConnection, request: ClientRequest): void {
@@ -217,7 +217,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
       localSessionsUpgradingEnabled &&
       createsEphemeral(request.type, request.body)
     ) {
-      this.#sessions.upgrade(connection);
+      this.sessions.upgrade(connection);
     }
     const { sessionId, authInfo } = connection;
     const { xid: cxid, type, body } = request;
@@ -226,7 +226,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
   }
 
   endLocal(connection: ClientConnection): void {
-    this.#sessions.endLocal(connection);
+    this.sessions.endLocal(connection);
   }
 
   sync(connection: ClientConnection, path: string): void {
@@ -238,7 +238,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
   }
 
   touch(connection: ClientConnection): void {
-    this.#sessions.touch(connection);
+    this.sessions.touch(connection);
   }
 
   fourLetterWord(connection: ClientConnection, word: string, rest: Buffer): WordOutcome {
@@ -265,7 +265,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
   closed(connection: ClientConnection): void {
     this.#connections.delete(connection);
     this.#watches.removeWatcher(connection);
-    this.#sessions.disconnected(connection);
+    this.sessions.disconnected(connection);
   }
 
   // The replicated state
@@ -275,12 +275,12 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     const { clientId } = header;
     this.#options.audit?.applied(decoded, result);
     if (txn.type === OpCode.createSession) {
-      this.#sessions.created(clientId);
+      this.sessions.created(clientId);
       return;
     }
-    this.#sessions.connectionOf(clientId)?.applied(header, result);
+    this.sessions.connectionOf(clientId)?.applied(header, result);
     if (txn.type !== OpCode.closeSession) return;
-    this.#sessions.ended(clientId);
+    this.sessions.ended(clientId);
     this.#router().relay.ended(clientId);
   }
 
@@ -305,9 +305,9 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     else if (overdue === "held") this.#hold.release();
     if (this.#readOnly.isDue(this.#replica().peer, this.turnMs())) {
       this.#options.logger.warn("Serving reads without a quorum");
-      this.#sessions.begin(true);
+      this.sessions.begin(true);
     }
-    if (this.isReadOnly || this.#replica().isServing) this.#sessions.keep();
+    if (this.isReadOnly || this.#replica().isServing) this.sessions.keep();
     this.accounts.keep();
     if (!this.#hold.isKeeping) this.#flushDirty();
   }
@@ -373,9 +373,9 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
       return;
     }
     if (this.#hold.isStaleAt(epoch)) this.#dropClients();
-    this.#sessions.begin(false);
-    if (role === "leading") this.#sessions.lead(this.#replica().tree.globalSessions);
-    this.#sessions.resume();
+    this.sessions.begin(false);
+    if (role === "leading") this.sessions.lead(this.#replica().tree.globalSessions);
+    this.sessions.resume();
     this.#hold.release();
   }
 
@@ -385,7 +385,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
   #keepClients(): void {
     this.#flushDirty();
     this.#hold.keep(this.nowMs(), this.#replica().peer.currentEpoch);
-    this.#sessions.suspend();
+    this.sessions.suspend();
     this.#options.audit?.reset();
   }
 
@@ -394,7 +394,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
       if (connection.hasBegunHandshake) connection.destroy();
     }
     this.#hold.release();
-    this.#sessions.reset();
+    this.sessions.reset();
     this.#options.audit?.reset();
   }
 }

@@ -87,9 +87,7 @@ export class SessionService {
     this.#host = host;
     this.#clock = new SessionClock(options.clock);
     this.#local = new LocalSessions(options.tickTimeMs, this.#clock);
-    this.#ids = new SessionIds(options.sid, options.clock.wallMs(), (id) => {
-      return this.#local.has(id) || host.isGlobal(id);
-    });
+    this.#ids = new SessionIds(options.sid, options.clock.wallMs(), (id) => this.knows(id));
   }
 
   /** The leader's tracking of sessions, while this server leads. */
@@ -181,6 +179,20 @@ export class SessionService {
     }
     this.#local.remove(sessionId);
     this.#serving.delete(sessionId);
+  }
+
+  /** Whether a session is global, or local to this server. */
+  knows(sessionId: bigint): boolean {
+    return this.#local.has(sessionId) || this.#host.isGlobal(sessionId);
+  }
+
+  /** Ends a session as if it had expired. A global one ends when its transaction is applied. */
+  end(sessionId: bigint): void {
+    this.#options.logger.info("Ending session on request", { session: formatHex(sessionId) });
+    if (this.#local.has(sessionId)) {
+      this.#local.remove(sessionId);
+      this.ended(sessionId);
+    } else this.#host.submitSession(sessionId, OpCode.closeSession, noBody);
   }
 
   /** Handles a createSession transaction that was applied. */

@@ -1,0 +1,141 @@
+/**
+ * Lists sessions for the admin command `sessions`. It works in short turns, so that clients do not
+ * wait for it, and it adds nothing to the path of their requests.
+ */
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { nextRate } from "../../observe/index.ts";
+import type { Rate } from "../../observe/index.ts";
+import { MANY_WATCHES, SessionPage, formatHex, matchesFilter } from "../../wire/index.ts";
+import type { Id, ListedSession, SessionQuery } from "../../wire/index.ts";
+import { digestIds } from "../auth/index.ts";
+import type { ClientConnection } from "../clients/client-connection.ts";
+import { formatSocketAddress } from "../net/socket-address.ts";
+import { operationName } from "./operation-names.ts";
+import type { ServerFacts } from "./server-facts.ts";
+
+export interface SessionCounts {
+  connected: number;
+  /** Those of the connected sessions that only this server knows. */
+  local: number;
+  manyWatches: number;
+  matching: number;
+}
+
+/** Sessions that are equal in all that a server knows without their connections. */
+export interface SessionGroup {
+  readonly timeoutMs: number;
+  readonly ephemerals: number;
+  readonly ids: string[];
+}
+
+const TURN_MS_MAX = 2;
+/** A client chooses its own `digest` name, of any length. */
+const IDENTITY_LENGTH_MAX = 256;
+const IDENTITIES_MAX = 16;
+
+export class SessionLister {
+  readonly #facts: ServerFacts;
+  readonly #rates = new WeakMap<ClientConnection, Rate>();
+  readonly #names = new WeakMap<readonly Id[], readonly string[]>();
+
+  constructor(facts: ServerFacts) {
+    this.#facts = facts;
+  }
+
+  /** Returns a page of the sessions that are connected here. */
+  async list(
+    query: SessionQuery,
+    showsIdentities: boolean,
+  ): Promise<{ readonly page: SessionPage; readonly counts: SessionCounts }> {
+    const page = new SessionPage(query);
+    const counts = { connected: 0, local: 0, manyWatches: 0, matching: 0 };
+    await this.#inTurns([...this.#facts.clients.connections], (connection) => {
+      if (this.#connectionOf(connection.sessionId) !== connection) return;
+      const session = this.#describe(connection, showsIdentities);
+      counts.connected += 1;
+      if (connection.isLocal) counts.local += 1;
+      if (connection.meter.watchCount > MANY_WATCHES) counts.manyWatches += 1;
+      if (!this.#matches(connection.sessionId, session, query.filter)) return;
+      counts.matching += 1;
+      page.add(session);
+    });
+    return { page, counts };
+  }
+
+  /** Returns the ensemble's sessions that are not connected here. */
+  async listOthers(filter: string): Promise<SessionGroup[]> {
+    const { tree } = this.#facts;
+    const groups = new Map<string, SessionGroup>();
+    await this.#inTurns([...tree.globalSessions.keys()], (sessionId) => {
+      const timeoutMs = tree.globalSessions.get(sessionId);
+      if (timeoutMs === undefined || this.#connectionOf(sessionId) !== undefined) return;
+      const id = formatHex(sessionId);
+      if (!this.#matches(sessionId, { id, address: null, identities: null }, filter)) return;
+      const ephemerals = tree.ephemeralCountOf(sessionId);
+      const key = `${timeoutMs} ${ephemerals}`;
+      const group = groups.get(key) ?? { timeoutMs, ephemerals, ids: [] };
+      groups.set(key, group);
+      group.ids.push(id);
+    });
+    return [...groups.values()];
+  }
+
+  /** A session that has moved may have left a connection here. */
+  #connectionOf(sessionId: bigint): ClientConnection | undefined {
+    const connection = this.#facts.clients.sessions.connectionOf(sessionId);
+    return connection?.isOpen === true && !connection.isMovedAway ? connection : undefined;
+  }
+
+  #matches(id: bigint, session: Parameters<typeof matchesFilter>[0], filter: string): boolean {
+    return matchesFilter(session, filter, () => this.#facts.tree.ephemeralsOf(id));
+  }
+
+  #describe(connection: ClientConnection, showsIdentities: boolean): ListedSession {
+    const { clock, tree, reportedId } = this.#facts;
+    const { sessionId, activity, connectedAtMs } = connection;
+    const before = this.#rates.get(connection) ?? nextRate(undefined, 0, connectedAtMs);
+    const rate = nextRate(before, activity.received, clock.monotonicMs());
+    this.#rates.set(connection, rate);
+    return {
+      id: formatHex(sessionId),
+      address: formatSocketAddress(connection.socket),
+      identities: showsIdentities ? this.#namesOf(connection.authInfo) : null,
+      serverId: Number(reportedId),
+      timeoutMs: connection.timeoutMs,
+      ephemerals: tree.ephemeralCountOf(sessionId),
+      watches: connection.meter.watchCount,
+      perSecond: rate.perSecond,
+      lastOperation: operationName(activity.lastType),
+      isLocal: connection.isLocal,
+    };
+  }
+
+  #namesOf(ids: readonly Id[]): readonly string[] {
+    const known = this.#names.get(ids);
+    if (known !== undefined) return known;
+    const proven = ids.filter(({ scheme }) => scheme !== "ip").slice(0, IDENTITIES_MAX);
+    const names = proven.map((id) => this.#nameOf(id).slice(0, IDENTITY_LENGTH_MAX));
+    this.#names.set(ids, names);
+    return names;
+  }
+
+  /** Leaves out the hash of a `digest` identity. */
+  #nameOf({ scheme, id }: Id): string {
+    if (scheme !== "digest") return id === "" ? scheme : `${scheme}:${id}`;
+    const [user = ""] = id.split(":", 1);
+    // Credentials without a colon may be a password alone, which then stands in place of the user.
+    const isAlone = digestIds(user, this.#facts.config.auth).some((own) => own.id === id);
+    return `digest:${isAlone ? "***" : user}`;
+  }
+
+  async #inTurns<Item>(items: readonly Item[], visit: (item: Item) => void): Promise<void> {
+    const { clock } = this.#facts;
+    let endMs = clock.monotonicMs() + TURN_MS_MAX;
+    for (const item of items) {
+      visit(item);
+      if (clock.monotonicMs() < endMs) continue;
+      await nextTurn();
+      endMs = clock.monotonicMs() + TURN_MS_MAX;
+    }
+  }
+}
