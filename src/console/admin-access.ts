@@ -14,7 +14,7 @@ const CHANGE_MS_MAX = 15_000;
 
 export const NEEDS_ROOT =
   "The console needs every permission on the root node for this. " +
-  "Start it with such an identity: --auth digest:USER:PASSWORD";
+  "Give it such an identity with --auth-file, as a line digest:USER:PASSWORD";
 
 const codesByStatus: Readonly<Record<number, FailureCode>> = {
   400: "badInput",
@@ -49,7 +49,7 @@ export async function askAsRoot(
   site: Site,
   admin: AdminAddress,
   command: string,
-  options: AdminOptions,
+  options: AdminOptions = {},
 ): Promise<Answer<AdminBody>> {
   const last = site.part(LastLogin);
   const first = last.authorization;

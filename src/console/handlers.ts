@@ -1,13 +1,17 @@
 /** The functions that answer all calls. */
 import type { AllCalls } from "./api/calls.ts";
 import { backupHandlers } from "./backups/backup-handlers.ts";
+import { clientHandlers } from "./clients/client-handlers.ts";
 import type { Handlers } from "./handler.ts";
 import { overviewHandlers } from "./overview/overview-handlers.ts";
+import { settingHandlers } from "./settings/setting-handlers.ts";
 import { treeHandlers } from "./tree/tree-handlers.ts";
 
 export const handlers: Handlers<AllCalls> = {
   session: async (_, { caller, site }) => ({ ...caller, ensemble: site.options.name }),
   ...overviewHandlers,
   ...treeHandlers,
+  ...clientHandlers,
   ...backupHandlers,
+  ...settingHandlers,
 };

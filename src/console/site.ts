@@ -15,6 +15,8 @@ export interface SiteOptions {
   /** The name for people. */
   readonly name: string;
   readonly target: Target;
+  /** The path at which the sessions of `connect` see the root. @default "" */
+  readonly chroot?: string;
   /** Opens a session that is not renewed. */
   readonly connect: () => Promise<EnsembleClient>;
   /** Returns `user:password` of each identity to try at an admin server that refuses `ip`. */

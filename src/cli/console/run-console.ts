@@ -14,6 +14,7 @@ export async function runConsole(flags: ConsoleFlags, deps: ConsoleDeps): Promis
   const site = new Site({
     name: flags.server,
     target,
+    chroot: parseConnectString(flags.server).chroot,
     clock: deps.clock,
     ...(await openBackups(flags, target, deps)),
     adminLogins: async () => digestLogins(accessOf(flags, deps.env).auth),

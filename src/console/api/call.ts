@@ -29,6 +29,11 @@ export interface Unknown {
   readonly unknown: string;
 }
 
+/** Something that these servers do not tell. They are named by id, or else by address. */
+export interface Gap extends Unknown {
+  readonly servers: readonly string[];
+}
+
 export const nodePath = pipe(
   string(),
   check(

@@ -1,16 +1,20 @@
 /** All calls of the console, by name. */
 import { backupCalls } from "./backups.ts";
+import { clientCalls } from "./clients.ts";
 import { importCalls } from "./imports.ts";
 import { overviewCalls } from "./overview.ts";
 import { sessionCalls } from "./session.ts";
+import { settingCalls } from "./settings.ts";
 import { treeCalls } from "./tree.ts";
 
 export const calls = {
   ...sessionCalls,
   ...overviewCalls,
   ...treeCalls,
+  ...clientCalls,
   ...backupCalls,
   ...importCalls,
+  ...settingCalls,
 };
 
 export type AllCalls = typeof calls;

@@ -48,6 +48,7 @@ export function parseConnections(body: AdminBody): Connection[] {
       address: textIn(row, "remote_socket_address"),
       session: BigInt.asUintN(64, BigInt(String(id))),
       timeoutMs: numberIn(row, "session_timeout"),
+      lastOperation: textIn(row, "last_operation"),
       received: numberIn(row, "packets_received"),
       sent: numberIn(row, "packets_sent"),
       queued: numberIn(row, "outstanding_requests"),

@@ -3,17 +3,17 @@
  * command `traffic`. Of other servers, `top` compares two answers to `cons` and `mntr`.
  */
 import type { Clock } from "../../base/index.ts";
-import type { ServerAddress } from "../../client/index.ts";
-import { adminOf, askAdmin } from "../members/ask-admin.ts";
+import { adminOf } from "../members/ask-admin.ts";
+import { askConnections } from "../members/ask-clients.ts";
 import { askMonitor, monitorOf } from "../members/ask-monitor.ts";
 import type { Monitor } from "../members/ask-monitor.ts";
 import { askOwnAdmin } from "../members/ask-own-admin.ts";
-import { askServer, askWord } from "../members/ask-word.ts";
+import { askServer } from "../members/ask-word.ts";
 import { failure, optionsOf } from "../members/member.ts";
-import type { AdminAddress, Answer, AskOptions, Member, Members } from "../members/member.ts";
-import { modeOf, numberOf, parseCons } from "../members/parse-words.ts";
+import type { Answer, AskOptions, Member, Members } from "../members/member.ts";
+import { modeOf, numberOf } from "../members/parse-words.ts";
 import type { Connection, ServerReport } from "../members/parse-words.ts";
-import { parseConnections, parseTraffic } from "./parse-traffic.ts";
+import { parseTraffic } from "./parse-traffic.ts";
 import type { Traffic } from "./parse-traffic.ts";
 
 /** The counters that every server has. */
@@ -95,15 +95,4 @@ async function readTraffic(
     connections: null,
   };
   return { ok: true, value };
-}
-
-async function askConnections(
-  address: ServerAddress,
-  admin: AdminAddress | null,
-  options: AskOptions,
-): Promise<Answer<readonly Connection[]>> {
-  const word = await askWord(address, "cons", options);
-  if (word.ok) return { ok: true, value: parseCons(word.value) };
-  const answer = admin === null ? word : await askAdmin(admin, "connections", options);
-  return answer.ok ? { ok: true, value: parseConnections(answer.value) } : word;
 }

@@ -6,16 +6,16 @@ import { failure } from "./member.ts";
 import type { Answer, AskOptions, Member } from "./member.ts";
 import type { ServerReport } from "./parse-words.ts";
 
-/** @param command - its answer must have `server_id`. */
+/** The answer to `command` must have `server_id`. The option `ask` can add credentials. */
 export async function askOwnAdmin(
   member: Member,
   report: ServerReport,
   command: string,
-  options: AskOptions,
+  { ask = askAdmin, ...options }: AskOptions & { readonly ask?: typeof askAdmin },
 ): Promise<Answer<AdminBody>> {
   const admin = adminOf(member, report, options);
   if (admin === null) return failure("unreachable", "the admin server is off");
-  const answer = await askAdmin(admin, command, options);
+  const answer = await ask(admin, command, options);
   const port = `the admin port ${formatServer(admin)}`;
   if (!answer.ok) {
     const advice = answer.code === "connectionRefused" ? "; see admin.serverAddress" : "";

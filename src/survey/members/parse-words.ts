@@ -111,6 +111,8 @@ export interface Connection {
   readonly address: string;
   readonly session: bigint;
   readonly timeoutMs: number;
+  /** Such as `GETD`. */
+  readonly lastOperation: string;
   /** Packets since the connection was opened, pings included. */
   readonly received: number;
   readonly sent: number;
@@ -126,7 +128,8 @@ export function parseCons(text: string): Connection[] {
     if (!/^0x[0-9a-f]{1,16}$/u.test(session)) return [];
     const count = (name: string): number => numberOf(fields.get(name)) ?? 0;
     const counts = { received: count("recved"), sent: count("sent"), queued: count("queued") };
-    return { address, session: BigInt(session), timeoutMs: count("to"), ...counts };
+    const lastOperation = fields.get("lop") ?? "NA";
+    return { address, session: BigInt(session), timeoutMs: count("to"), lastOperation, ...counts };
   });
 }
 

@@ -1,8 +1,10 @@
 /** The pages, in the order of the navigation. */
 import type { JSX } from "preact";
 import { BackupsPage } from "../backups/backups-page.tsx";
+import { ClientsPage } from "../clients/clients-page.tsx";
 import type { Route } from "../kit/address.ts";
 import { OverviewPage } from "../overview/overview-page.tsx";
+import { SettingsPage } from "../settings/settings-page.tsx";
 import { TreePage } from "../tree/tree-page.tsx";
 
 export interface Page {
@@ -15,5 +17,7 @@ export interface Page {
 export const pages: readonly Page[] = [
   { name: "", title: "Overview", View: OverviewPage },
   { name: "tree", title: "Tree", View: TreePage },
+  { name: "clients", title: "Clients", View: ClientsPage },
   { name: "backups", title: "Backups", View: BackupsPage },
+  { name: "settings", title: "Settings", View: SettingsPage },
 ];

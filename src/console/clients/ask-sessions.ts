@@ -1,0 +1,116 @@
+/** Gets a server's sessions from Ensemble's admin command `sessions`. */
+import { array, boolean, nullable, number, object, string } from "valibot";
+import type { Answer } from "../../survey/index.ts";
+import type { ListedSession, SessionQuery } from "../../wire/index.ts";
+import { NEEDS_ROOT, askAsRoot } from "../admin-access.ts";
+import { askEnsemble } from "../reach-servers.ts";
+import type { Server } from "../reach-servers.ts";
+import { Recent } from "../recent.ts";
+import type { Site } from "../site.ts";
+import { bareSession } from "./share.ts";
+import type { Share } from "./share.ts";
+
+const pageAnswer = object({
+  global_sessions: number(),
+  connected: number(),
+  local: number(),
+  many_watches: number(),
+  matching: number(),
+  sessions: array(
+    object({
+      session_id_hex: string(),
+      address: string(),
+      identities: nullable(array(string())),
+      session_timeout: number(),
+      local: boolean(),
+      ephemerals: number(),
+      watches: number(),
+      requests_per_second: nullable(number()),
+      last_operation: string(),
+    }),
+  ),
+});
+
+const othersAnswer = object({
+  others: array(
+    object({ session_timeout: number(), ephemerals: number(), session_ids_hex: array(string()) }),
+  ),
+});
+
+const oneAnswer = object({
+  known: boolean(),
+  ephemerals: number(),
+  ephemeral_paths: array(string()),
+});
+
+/** Each refusal is a line in the server's audit log, so the next attempt comes late. */
+const ANONYMOUS_MS = 600_000;
+
+class Anonymous {
+  untilMs = -Infinity;
+}
+
+export async function askSessions(
+  site: Site,
+  server: Server,
+  query: SessionQuery,
+): Promise<Answer<Share>> {
+  const { answer, isAnonymous } = await askPage(site, server, query);
+  if (!answer.ok) return answer;
+  const { value } = answer;
+  const sessions = value.sessions.map((row) => ({
+    id: row.session_id_hex,
+    address: row.address,
+    identities: row.identities,
+    serverId: server.id,
+    timeoutMs: row.session_timeout,
+    ephemerals: row.ephemerals,
+    watches: row.watches,
+    perSecond: row.requests_per_second,
+    lastOperation: row.last_operation,
+    isLocal: row.local,
+  }));
+  const share: Share = {
+    sessions,
+    connected: value.connected,
+    matching: value.matching,
+    manyWatches: value.many_watches,
+    otherCount: value.global_sessions - (value.connected - value.local),
+    localCount: value.local,
+    listOthers: (filter) => {
+      return site
+        .part(Recent)
+        .get(["others", server.name, filter], () => askOthers(server, filter));
+    },
+    canEnd: !isAnonymous,
+    lacks: isAnonymous ? [`Identities are hidden. ${NEEDS_ROOT}`] : [],
+  };
+  return { ok: true, value: share };
+}
+
+/** Asks whether a server knows a session, and for its first ephemeral nodes. */
+export function askSession(server: Server, id: string) {
+  return askEnsemble(server, [`sessions?session=${id}`, oneAnswer]);
+}
+
+async function askPage(site: Site, server: Server, query: SessionQuery) {
+  const parameters = new URLSearchParams({ ...query, limit: String(query.limit) });
+  const question = [`sessions?${parameters.toString()}`, pageAnswer] as const;
+  const anonymous = site.part(Anonymous);
+  const nowMs = site.options.clock.monotonicMs();
+  if (nowMs >= anonymous.untilMs) {
+    const answer = await askEnsemble(server, question, (...rest) => askAsRoot(site, ...rest));
+    if (answer.ok || answer.code !== "notAllowed") return { answer, isAnonymous: false };
+    anonymous.untilMs = nowMs + ANONYMOUS_MS;
+  }
+  return { answer: await askEnsemble(server, question), isAnonymous: true };
+}
+
+async function askOthers(server: Server, filter: string): Promise<ListedSession[] | null> {
+  const parameters = new URLSearchParams({ others: "true", filter });
+  const answer = await askEnsemble(server, [`sessions?${parameters.toString()}`, othersAnswer]);
+  if (!answer.ok) return null;
+  return answer.value.others.flatMap(({ session_timeout, ephemerals, session_ids_hex }) =>
+    session_ids_hex.map((id) => ({ ...bareSession(id), timeoutMs: session_timeout, ephemerals })),
+  );
+}

@@ -1,0 +1,61 @@
+/** Answers the calls of the page Clients. */
+import { postAdmin } from "../admin-access.ts";
+import type { EphemeralsView, clientCalls } from "../api/clients.ts";
+import { ConsoleError } from "../console-error.ts";
+import type { Handlers } from "../handler.ts";
+import { reachServers } from "../reach-servers.ts";
+import { Recent } from "../recent.ts";
+import type { Site } from "../site.ts";
+import { readListing } from "./ask-by-words.ts";
+import { askSession } from "./ask-sessions.ts";
+import { CANNOT_END, listClients } from "./list-clients.ts";
+
+const PATHS_MAX = 500;
+
+export const clientHandlers: Handlers<typeof clientCalls> = {
+  clients: (input, { site }) => listClients(site, input),
+
+  async ephemerals({ session }, { site }) {
+    let reason = "no server serves at the moment";
+    for (const server of await servingOf(site)) {
+      const own = await askSession(server, session);
+      if (own.ok) return viewOf(site, own.value.ephemerals, own.value.ephemeral_paths);
+      const { ephemerals } = await readListing(site, server);
+      if (ephemerals.ok) {
+        const paths = ephemerals.value.get(session) ?? [];
+        return viewOf(site, paths.length, paths);
+      }
+      reason = ephemerals.message;
+    }
+    return { unknown: `Ephemeral nodes are unknown: ${reason}.` };
+  },
+
+  async endSession({ session }, context) {
+    const { site } = context;
+    let hasAnswer = false;
+    // Only its own server knows a local session. Any server can end a global one.
+    for (const server of await servingOf(site)) {
+      const answer = await askSession(server, session);
+      hasAnswer ||= answer.ok;
+      if (!answer.ok || !answer.value.known || server.admin === null) continue;
+      const body = await postAdmin(context, server.admin, "end_session", { target: session });
+      site.part(Recent).clear();
+      return { ephemerals: Number(body["ephemerals"]) };
+    }
+    if (!hasAnswer) throw new ConsoleError("failed", CANNOT_END);
+    throw new ConsoleError("notFound", `No server knows the session ${session}. It may have ended`);
+  },
+};
+
+async function servingOf(site: Site) {
+  return (await reachServers(site)).servers.filter(({ isServing }) => isServing);
+}
+
+/** Servers tell whole paths, but the tree begins at the console's chroot. */
+function viewOf(site: Site, count: number, paths: readonly string[]): EphemeralsView {
+  const { chroot = "" } = site.options;
+  const nodes = paths.slice(0, PATHS_MAX).map((path) => {
+    return { path, treePath: path.startsWith(`${chroot}/`) ? path.slice(chroot.length) : null };
+  });
+  return { count, nodes };
+}

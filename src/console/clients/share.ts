@@ -1,0 +1,27 @@
+/** One server's part of the list of sessions. */
+import type { ListedSession } from "../../wire/index.ts";
+
+export interface Share {
+  /** Includes the server's sessions on the page. */
+  readonly sessions: readonly ListedSession[];
+  readonly connected: number;
+  readonly matching: number;
+  readonly manyWatches: number;
+  /** The ensemble's sessions that are not connected here; null if the server does not count them. */
+  readonly otherCount: number | null;
+  readonly localCount: number;
+  /** Lists sessions that are not connected here; null if the server cannot. */
+  readonly listOthers: (filter: string) => Promise<readonly ListedSession[] | null>;
+  /** The connected sessions, if the server has told them all. */
+  readonly connectedIds?: ReadonlySet<string>;
+  readonly canEnd: boolean;
+  /** Sentences about what the server does not tell. */
+  readonly lacks: readonly string[];
+}
+
+/** Returns a session of which only the id is known. */
+export function bareSession(id: string): ListedSession {
+  const figures = { timeoutMs: null, ephemerals: null, watches: null, perSecond: null };
+  const connection = { address: null, identities: null, serverId: null, lastOperation: null };
+  return { id, ...figures, ...connection, isLocal: false };
+}

@@ -1,0 +1,158 @@
+/** The page Clients: the sessions of all servers. The filter is a part of the address. */
+import type { JSX } from "preact";
+import { useEffect, useRef, useState } from "preact/hooks";
+import { formatCount } from "../../../base/index.ts";
+import type { ClientsView, ListedSession, SessionOrder } from "../../api/clients.ts";
+import { hrefOf, navigate } from "../kit/address.ts";
+import type { Route } from "../kit/address.ts";
+import { Button } from "../kit/button.tsx";
+import { Gaps } from "../kit/gaps.tsx";
+import { PageTurner } from "../kit/page-turner.tsx";
+import { SearchField } from "../kit/search-field.tsx";
+import { Problem, countOf } from "../kit/text.tsx";
+import { useCall } from "../kit/use-call.ts";
+import { EndDialog } from "./end-dialog.tsx";
+import { SessionTable } from "./session-table.tsx";
+
+const EVERY_MS = 3000;
+/** Each filter makes all servers go through their sessions, so it waits for a pause in typing. */
+const TYPING_MS = 250;
+
+const orders: Readonly<Record<SessionOrder, string>> = {
+  address: "address",
+  session: "session id",
+  server: "server",
+  timeout: "longest timeout",
+  ephemerals: "most ephemerals",
+  watches: "most watches",
+  requests: "most requests",
+};
+
+export function ClientsPage({ route }: { readonly route: Route }): JSX.Element {
+  const filter = route.query.get("filter") ?? "";
+  const [typed, setTyped] = useTypedFilter(filter);
+  const [sort, setSort] = useState<SessionOrder>("address");
+  // The pages before belong to one filter and one order.
+  const list = JSON.stringify([filter, sort]);
+  const [turned, setTurned] = useState({ list, afters: [] as readonly string[] });
+  const afters = turned.list === list ? turned.afters : [];
+  const [doomed, setDoomed] = useState<ListedSession | null>(null);
+  const summary = useRef<HTMLHeadingElement | null>(null);
+  const input = { filter, sort, after: afters.at(-1) ?? "" };
+  const {
+    result: view,
+    failure,
+    isCurrent,
+    reload,
+  } = useCall("clients", input, { everyMs: EVERY_MS });
+  const turn = (step: -1 | 1): void => {
+    if (!isCurrent) return;
+    setTurned({ list, afters: step < 0 ? afters.slice(0, -1) : [...afters, view?.next ?? ""] });
+  };
+  const showWatchers = (): void => {
+    setTyped("");
+    setSort("watches");
+  };
+  const ended = (): void => {
+    setDoomed(null);
+    reload();
+    // The button that opened the dialog goes with its row.
+    setTimeout(() => summary.current?.focus());
+  };
+  return (
+    <section class="card stack clients" aria-labelledby="clients-summary">
+      <div class="row">
+        <h2 ref={summary} id="clients-summary" tabIndex={-1}>
+          {view ? summaryOf(view) : failure ? "Sessions" : "Asking the servers…"}
+        </h2>
+        <SearchField
+          label="Address, session, identity or ephemeral path"
+          value={typed}
+          onInput={setTyped}
+        />
+        <label>
+          Sort by
+          <select
+            value={sort}
+            onChange={(event) => setSort(event.currentTarget.value as SessionOrder)}
+          >
+            {Object.entries(orders).map(([order, text]) => (
+              <option value={order}>{text}</option>
+            ))}
+          </select>
+        </label>
+      </div>
+      <Problem of={failure} />
+      {view && failure && <p class="weak">The list below is the last one that arrived.</p>}
+      {view && (
+        <>
+          <Notices view={view} onShowWatchers={showWatchers} />
+          <Gaps of={view.gaps} />
+          {view.sessions.length > 0 ? (
+            <SessionTable view={view} sort={sort} onSort={setSort} onEnd={setDoomed} />
+          ) : (
+            <p class="weak empty">{emptyText(view)}</p>
+          )}
+          <PageTurner
+            skipped={afters.length * view.pageSize}
+            shown={isCurrent ? view.sessions.length : 0}
+            total={view.matching}
+            hasNext={view.next !== null}
+            onTurn={turn}
+          />
+        </>
+      )}
+      {doomed && <EndDialog session={doomed} onClose={() => setDoomed(null)} onEnded={ended} />}
+    </section>
+  );
+}
+
+/** Keeps the search field and the address in step. */
+function useTypedFilter(filter: string): readonly [string, (text: string) => void] {
+  const [typed, setTyped] = useState<string | null>(null);
+  useEffect(() => {
+    if (typed === null) return undefined;
+    const timer = setTimeout(() => {
+      navigate(hrefOf("clients", "/", typed === "" ? {} : { filter: typed }), { replace: true });
+      setTyped((newest) => (newest === typed ? null : newest));
+    }, TYPING_MS);
+    return () => clearTimeout(timer);
+  }, [typed]);
+  return [typed ?? filter, setTyped];
+}
+
+function Notices(props: { view: ClientsView; onShowWatchers: () => void }): JSX.Element {
+  const { manyWatches, unconnected, isComplete } = props.view;
+  const have = (count: number) => countOf(count, "session has", "sessions have");
+  return (
+    <>
+      {manyWatches.sessions > 0 && (
+        <div class="note warn row">
+          <span class="grow">
+            {have(manyWatches.sessions)} more than {formatCount(manyWatches.above)} watches. Watches
+            take memory, and a client sends them all again when it reconnects.
+          </span>
+          <Button onClick={props.onShowWatchers}>Show</Button>
+        </div>
+      )}
+      {unconnected > 0 && isComplete && (
+        <p class="note">
+          {have(unconnected)} no connection. Such a session keeps its ephemeral nodes and locks
+          until its timeout is over.
+        </p>
+      )}
+    </>
+  );
+}
+
+function summaryOf({ total, matching, isComplete, gaps }: ClientsView): string {
+  if (total === 0 && (!isComplete || gaps.length > 0)) return "Sessions";
+  const all = countOf(total, "session");
+  return matching === total ? all : `${formatCount(matching)} of ${all}`;
+}
+
+function emptyText({ total, matching, gaps }: ClientsView): string {
+  if (matching > 0) return "The sessions of this page have ended.";
+  if (total > 0) return "No session matches the filter. It may have ended.";
+  return gaps.length > 0 ? "No server has listed a session." : "No client is connected.";
+}

@@ -1,0 +1,89 @@
+/** Finds out which servers answer, and asks them for what only Ensemble's admin server tells. */
+import { safeParse } from "valibot";
+import type { GenericSchema, InferOutput } from "valibot";
+import type { ServerAddress } from "../client/index.ts";
+import { adminOf, askAdmin, askOwnAdmin, askServer, failure, optionsOf } from "../survey/index.ts";
+import type { AdminAddress, Answer, AskOptions, Member, ServerReport } from "../survey/index.ts";
+import type { Gap } from "./api/call.ts";
+import { Recent } from "./recent.ts";
+import type { Site } from "./site.ts";
+
+export interface Server {
+  /** Its id, or else its address. */
+  readonly name: string;
+  readonly id: number | null;
+  readonly member: Member;
+  readonly report: ServerReport;
+  readonly address: ServerAddress;
+  readonly admin: AdminAddress | null;
+  readonly options: AskOptions;
+  readonly isEnsemble: boolean;
+  readonly isServing: boolean;
+}
+
+/** The reason why one server tells less than it could. */
+export type Lack = readonly [server: string, reason: string];
+
+export interface Reached {
+  readonly servers: readonly Server[];
+  readonly lacks: readonly Lack[];
+  /** Whether a server that gave no answer may be running all the same. */
+  readonly hasDoubts: boolean;
+}
+
+export async function reachServers(site: Site): Promise<Reached> {
+  const { target } = site.options;
+  const members = (await target.find()).members.filter(({ isForeign }) => isForeign !== true);
+  const servers: Server[] = [];
+  const lacks: Lack[] = [];
+  let hasDoubts = false;
+  const asked = members.map(async (member) => {
+    const ask = () => reach(member, optionsOf(member, target.options));
+    return [nameOf(member), await site.part(Recent).get(["reach", member.name], ask)] as const;
+  });
+  for (const [name, answer] of await Promise.all(asked)) {
+    if (answer.ok) servers.push(answer.value);
+    else lacks.push([name, `No answer (${answer.message}).`]);
+    hasDoubts ||= !answer.ok && answer.code !== "connectionRefused";
+  }
+  return { servers, lacks, hasDoubts };
+}
+
+/** Runs an admin command that ZooKeeper lacks. The message of a failure is a reason for people. */
+export async function askEnsemble<Schema extends GenericSchema>(
+  { member, report, options, isEnsemble }: Server,
+  [command, schema]: readonly [string, Schema],
+  ask = askAdmin,
+): Promise<Answer<InferOutput<Schema>>> {
+  if (!isEnsemble) return failure("badAnswer", "it is a ZooKeeper server");
+  const answer = await askOwnAdmin(member, report, command, { ...options, ask });
+  if (!answer.ok) return answer;
+  const parsed = safeParse(schema, answer.value);
+  if (parsed.success) return { ok: true, value: parsed.output };
+  return failure("badAnswer", "its admin port answers in an unknown form");
+}
+
+/** Joins the servers that have the same reason. */
+export function gapsOf(lacks: readonly Lack[]): Gap[] {
+  return Array.from(
+    Map.groupBy(lacks, ([, reason]) => reason),
+    ([unknown, group]) => ({ unknown, servers: group.map(([server]) => server) }),
+  );
+}
+
+async function reach(member: Member, options: AskOptions): Promise<Answer<Server>> {
+  const { address } = member;
+  if (address === null) return failure("unreachable", "its client port is unknown; use -s");
+  const answer = await askServer(address, options);
+  if (!answer.ok) return answer;
+  const report = answer.value;
+  const id = report.id ?? member.id;
+  const admin = adminOf(member, report, options);
+  const state = { isEnsemble: report.hasDetails, isServing: report.mode !== null };
+  const name = nameOf({ ...member, id });
+  return { ok: true, value: { name, id, member, report, address, admin, options, ...state } };
+}
+
+function nameOf({ id, name }: Member): string {
+  return id === null ? name : String(id);
+}

@@ -1,0 +1,92 @@
+/** Gets one server's settings: from Ensemble's command `settings`, or the few that `conf` tells. */
+import { array, boolean, is, nullable, object, optional, string } from "valibot";
+import { findConfigKey, seriousWarnings, showEntry, surveyProperties } from "../../config/index.ts";
+import { askAdmin, askWord, failure, parseConf } from "../../survey/index.ts";
+import type { Answer } from "../../survey/index.ts";
+import { askEnsemble } from "../reach-servers.ts";
+import type { Server } from "../reach-servers.ts";
+import type { Told, ToldValue } from "./join-settings.ts";
+
+const settingsAnswer = object({
+  settings: array(
+    object({
+      key: string(),
+      value: nullable(string()),
+      source: nullable(string()),
+      awaiting_restart: boolean(),
+      next_value: optional(nullable(string())),
+    }),
+  ),
+  warnings: array(string()),
+});
+
+const safetyAnswer = object({ findings: array(object({ message: string(), advice: string() })) });
+
+export async function askSettings(server: Server): Promise<Answer<Told>> {
+  const own = await askEnsemble(server, ["settings", settingsAnswer]);
+  if (!own.ok) return askFew(server, own.message);
+  const values = own.value.settings.map(({ key, value, source, ...row }): [string, ToldValue] => {
+    const next = row.awaiting_restart ? { next: row.next_value ?? null } : {};
+    return [key, { text: value, source, ...next }];
+  });
+  const told: Told = {
+    server: server.name,
+    values: new Map(values),
+    warnings: own.value.warnings,
+    risks: await askRisks(server),
+    lack: null,
+  };
+  return { ok: true, value: told };
+}
+
+async function askRisks({ admin, options }: Server): Promise<string[]> {
+  const answer = admin && (await askAdmin(admin, "safety", options));
+  if (answer?.ok !== true || !is(safetyAnswer, answer.value)) return [];
+  return answer.value.findings.map(({ message, advice }) => `${message}. ${advice}.`);
+}
+
+async function askFew(server: Server, reason: string): Promise<Answer<Told>> {
+  const [conf, properties] = await Promise.all([askConf(server), askProperties(server)]);
+  if (!conf.ok) {
+    return server.isEnsemble ? failure(conf.code, `${reason}, and ${conf.message}`) : conf;
+  }
+  const { settings = [], warnings = [] } = properties ?? {};
+  const values = [...settings, ...conf.value].flatMap(([key, value]): [string, ToldValue][] => {
+    if (findConfigKey(key) === null) return [];
+    return [[key, { text: readValue(key, value), source: null }]];
+  });
+  const cure = properties === null ? " Its admin port tells more: give --admin-port." : "";
+  const lack = server.isEnsemble
+    ? `Most keys are unknown: ${reason}.`
+    : `ZooKeeper tells only some keys, and not where they are set.${cure}`;
+  const told = { values: new Map(values), warnings: seriousWarnings(warnings), risks: [], lack };
+  return { ok: true, value: { server: server.name, ...told } };
+}
+
+async function askConf({ address, admin, options }: Server): Promise<Answer<[string, string][]>> {
+  const word = await askWord(address, "conf", options);
+  if (word.ok) return { ok: true, value: [...parseConf(word.value).settings] };
+  const answer = admin === null ? word : await askAdmin(admin, "configuration", options);
+  if (!answer.ok) return word;
+  const value = Object.entries(answer.value).map(([name, text]): [string, string] => {
+    return [name.replace(/_(.)/gu, (_, letter: string) => letter.toUpperCase()), String(text)];
+  });
+  return { ok: true, value };
+}
+
+/** ZooKeeper makes Java system properties of most lines of its file. */
+async function askProperties({ admin, options, isEnsemble }: Server) {
+  if (admin === null || isEnsemble) return null;
+  const answer = await askAdmin(admin, "system_properties", options);
+  if (!answer.ok) return null;
+  const entries = Object.entries(answer.value).map(([key, text]) => [key, String(text)] as const);
+  return surveyProperties(new Map(entries));
+}
+
+/** Returns a value as it would stand in the file. ZooKeeper does not hide secrets. */
+function readValue(key: string, value: string): string | null {
+  if (/Port(ListenBacklog)?$/u.test(key) && value === "-1") return null;
+  if (key === "peerType") return { 0: "participant", 1: "observer" }[value] ?? value;
+  if (key === "dataDir" || key === "dataLogDir") return value.replace(/\/version-2$/u, "");
+  return showEntry({ key, value, line: 0 })[1];
+}

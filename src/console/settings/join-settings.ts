@@ -1,0 +1,152 @@
+/** Joins the settings of all servers with the table of keys, and finds where they differ. */
+import { CONFIG_SECTIONS, findConfigKey, findUnsafeSettings } from "../../config/index.ts";
+import type { ConfigKey } from "../../config/index.ts";
+import type { Setting, SettingValue, SettingWarning, SettingsView } from "../api/settings.ts";
+
+export interface ToldValue extends Pick<SettingValue, "text" | "next"> {
+  readonly source: string | null;
+}
+
+/** The answers of one server. */
+export interface Told {
+  readonly server: string;
+  readonly values: ReadonlyMap<string, ToldValue>;
+  /** Warnings of the parser, such as `zoo.cfg:9: snapCount: …`. */
+  readonly warnings: readonly string[];
+  readonly risks: readonly string[];
+  /** The reason why keys are missing; null if a missing key is not set. */
+  readonly lack: string | null;
+}
+
+interface Warning extends Omit<SettingWarning, "servers"> {
+  readonly server: string;
+  readonly key: string | null;
+}
+
+/** Keys whose values are each server's own. */
+const OWN_KEY = /(Dir|File|Path|Port|Address|Host|\.location|\.file|^peerType)$/u;
+const NOT_SET: ToldValue = { text: null, source: null };
+
+export function joinSettings(all: readonly Told[]): Omit<SettingsView, "gaps"> {
+  const warnings = Map.groupBy(all.flatMap(warningsOf), ({ key }) => key);
+  const names = new Set(all.flatMap(({ values }) => [...values.keys()]));
+  const namesByRow = Map.groupBy(names, findConfigKey);
+  const settings = CONFIG_SECTIONS.flatMap(({ title: section, keys }) =>
+    keys.flatMap((row) =>
+      (namesByRow.get(row) ?? (row.name.endsWith(".*") ? [] : [row.name])).map((key) => ({
+        key,
+        section,
+        ...describeKey(row),
+        ...compare(key, row, all),
+        warnings: joinWarnings(warnings.get(key) ?? []),
+      })),
+    ),
+  );
+  const risks = all.flatMap(({ server, risks: texts }) => {
+    return texts.map((text) => ({ server, text, isGrave: false }));
+  });
+  return {
+    servers: all.map(({ server }) => server),
+    settings: settings.sort((left, right) => rankOf(left) - rankOf(right)),
+    warnings: joinWarnings(warnings.get(null) ?? []),
+    risks: joinWarnings(risks),
+  };
+}
+
+function describeKey(row: ConfigKey): Pick<Setting, "doc" | "default" | "unit" | "takes"> {
+  const { support = "used", reason = "", live, unit = null } = row;
+  const preset = row.default === "" ? null : row.default;
+  // The table is also the source of the manual, whose links lead nowhere here.
+  const doc = row.doc.replace(/\[([^\]]+)\]\([^)]+\)|\*\*/gu, "$1");
+  if (support === "used") {
+    return { doc, default: preset, unit, takes: live ? "reload" : "restart" };
+  }
+  const remark = support === "refused" ? "Ensemble refuses it" : "Ensemble ignores it";
+  return { doc: `${doc} ${remark}: ${reason}.`, default: preset, unit, takes: "noEffect" };
+}
+
+function compare(
+  key: string,
+  row: ConfigKey,
+  all: readonly Told[],
+): Pick<Setting, "values" | "isChanged" | "differs"> {
+  const known = all.flatMap(({ server, values, lack }) => {
+    const value = values.get(key) ?? (lack === null ? NOT_SET : null);
+    if (value === null) return [];
+    const preset = defaultOf(row, values);
+    return { server, ...value, preset, inForce: value.text ?? preset };
+  });
+  const groups = Map.groupBy(known, ({ inForce, next }) => JSON.stringify({ inForce, next }));
+  const values = Array.from(groups.values(), (group): SettingValue => {
+    const next = group[0]?.next;
+    return {
+      servers: group.map(({ server }) => server),
+      text: group.find(({ text }) => text !== null)?.text ?? null,
+      ...(next !== undefined && { next }),
+      sources: [...new Set(group.flatMap(({ source }) => source ?? []))],
+    };
+  });
+  return {
+    values,
+    isChanged: known.some(({ inForce, preset }) => inForce !== preset),
+    differs: !OWN_KEY.test(key) && new Set(known.map(({ inForce }) => inForce)).size > 1,
+  };
+}
+
+/** `conf` tells a default such as "2 ticks" in milliseconds. */
+function defaultOf(row: ConfigKey, values: Told["values"]): string | null {
+  const ticks = /^(\d+) ticks$/u.exec(row.default ?? "")?.[1];
+  if (ticks === undefined) return row.default;
+  const tickTime = values.get("tickTime")?.text ?? findConfigKey("tickTime")?.default;
+  return String(Number(ticks) * Number(tickTime));
+}
+
+function warningsOf({ server, values, warnings }: Told): Warning[] {
+  const set = [...values].flatMap(([key, { text }]) =>
+    text === null ? [] : [[key, text] as const],
+  );
+  const unsafe = findUnsafeSettings(new Map(set)).map(({ key, isGrave, harm, cure }) => {
+    return { server, key, isGrave, text: `${capitalised(harm)}. ${cure}.` };
+  });
+  const parsed = warnings.map((warning) => {
+    const [, name = "", rest = ""] =
+      /^(?:.*?: )??(?:-D)?([\w.]+): (?!\S+: )(.*)$/su.exec(warning) ?? [];
+    const key = findConfigKey(name)?.name ?? "";
+    if (!values.has(key))
+      return { server, key: null, isGrave: false, text: withoutFolder(warning) };
+    return { server, key, isGrave: false, text: `${capitalised(rest)}.` };
+  });
+  return [...unsafe, ...parsed];
+}
+
+/** The same mistake in the files of several servers then is one warning. */
+function withoutFolder(warning: string): string {
+  return warning.replace(/^[^:]*\//u, "");
+}
+
+function joinWarnings(warnings: readonly Omit<Warning, "key">[]): SettingWarning[] {
+  return Array.from(
+    Map.groupBy(warnings, ({ text }) => text),
+    ([text, group]) => ({
+      text,
+      isGrave: group.some(({ isGrave }) => isGrave),
+      servers: [...new Set(group.map(({ server }) => server))],
+    }),
+  );
+}
+
+function rankOf({ warnings, values, differs, takes, isChanged }: Setting): number {
+  const ranks = [
+    warnings.some(({ isGrave }) => isGrave),
+    values.some(({ next }) => next !== undefined),
+    differs,
+    warnings.length > 0,
+    values.length > 0 && (takes !== "noEffect" || isChanged),
+    true,
+  ];
+  return ranks.indexOf(true);
+}
+
+function capitalised(text: string): string {
+  return text.charAt(0).toUpperCase() + text.slice(1);
+}

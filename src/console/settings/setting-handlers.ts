@@ -1,0 +1,27 @@
+/** Answers the call of the page Settings. */
+import type { settingCalls } from "../api/settings.ts";
+import type { Handlers } from "../handler.ts";
+import { gapsOf, reachServers } from "../reach-servers.ts";
+import type { Lack } from "../reach-servers.ts";
+import { Recent } from "../recent.ts";
+import { askSettings } from "./ask-settings.ts";
+import { joinSettings } from "./join-settings.ts";
+import type { Told } from "./join-settings.ts";
+
+export const settingHandlers: Handlers<typeof settingCalls> = {
+  async settings(_, { site }) {
+    const reached = await reachServers(site);
+    const asked = reached.servers.map(async (server) => {
+      const ask = () => askSettings(server);
+      return [server.name, await site.part(Recent).get(["settings", server.name], ask)] as const;
+    });
+    const lacks: Lack[] = [...reached.lacks];
+    const all: Told[] = [];
+    for (const [name, answer] of await Promise.all(asked)) {
+      if (answer.ok) all.push(answer.value);
+      const lack = answer.ok ? answer.value.lack : `Settings are unknown: ${answer.message}.`;
+      if (lack !== null) lacks.push([name, lack]);
+    }
+    return { ...joinSettings(all), gaps: gapsOf(lacks) };
+  },
+};

@@ -1,0 +1,76 @@
+/** The console's clients and settings on Apache ZooKeeper: by words, and by its admin server. */
+import { expect, onTestFinished, test } from "vitest";
+import { formatHex } from "../../src/wire/index.ts";
+import { ConsoleProcess } from "../integration/console/support/console-process.ts";
+import { connect } from "../support/strict-client.ts";
+import { enableAdminServers } from "./support/admin-client.ts";
+import { installApacheZooKeeper } from "./support/apache-zookeeper.ts";
+import { describeWithPeers } from "./support/real-peers.ts";
+import { ServerGroup } from "./support/server-group.ts";
+
+const PATIENTLY = { timeout: 60_000 };
+
+await describeWithPeers("The console's clients on ZooKeeper", [installApacheZooKeeper], () => {
+  for (const [way, words] of [
+    ["words", "srvr,cons,dump,conf"],
+    ["the admin port", "srvr"],
+  ] as const) {
+    test(`sessions and settings come by ${way}, and the rest has a reason`, async () => {
+      const group = await ServerGroup.layOut(1, {
+        "4lw.commands.whitelist": words,
+        maxClientCnxns: 77,
+        maxSessionTimeout: 30_000,
+        forceSync: "no",
+        "ssl.keyStore.password": "hush",
+      });
+      onTestFinished(() => group.remove());
+      const flags =
+        way === "words" ? [] : ["--admin-port", String(await enableAdminServers(group))];
+      const [site] = await Promise.all([
+        ConsoleProcess.start(`${group.connectString}/app`, ...flags),
+        group.start("apache"),
+      ]);
+      onTestFinished(() => site.stop());
+      const client = await connect(group.connectString, { sessionTimeoutMs: 30_000 });
+      onTestFinished(() => client.close());
+      for (const path of ["/app/lock", "/outside"]) {
+        await client.create(path, "", { mode: "ephemeral", parents: "persistent" });
+      }
+      const session = formatHex(client.sessionId);
+      const row = {
+        id: session,
+        timeoutMs: 30_000,
+        ephemerals: 2,
+        identities: null,
+        watches: null,
+      };
+      await expect
+        .poll(
+          () => site.call("clients", { filter: "app/lock", sort: "watches", after: "" }),
+          PATIENTLY,
+        )
+        .toMatchObject({
+          sessions: [{ ...row, perSecond: expect.any(Number) as unknown }],
+          gaps: [{ unknown: expect.stringContaining("ZooKeeper tells neither") as unknown }],
+          cannotEnd: expect.stringContaining("Stop the client") as unknown,
+        });
+      expect(await site.call("ephemerals", { session })).toEqual({
+        count: 2,
+        nodes: expect.arrayContaining([
+          { path: "/app/lock", treePath: "/lock" },
+          { path: "/outside", treePath: null },
+        ]) as unknown,
+      });
+      await expect(site.call("endSession", { session })).rejects.toThrow("Only the admin port of");
+
+      const view = await site.call("settings", {});
+      const key = (name: string) => view.settings.find((setting) => setting.key === name);
+      expect(key("maxClientCnxns")).toMatchObject({ isChanged: true, values: [{ text: "77" }] });
+      expect(key("minSessionTimeout")).toMatchObject({ isChanged: false, values: [{}] });
+      expect(key("snapCount")?.values).toEqual([]);
+      expect(key("forceSync")?.warnings).toMatchObject(way === "words" ? [] : [{ isGrave: true }]);
+      expect(view.gaps[0]?.unknown).toContain("ZooKeeper tells only some keys");
+      expect(JSON.stringify(view)).not.toContain("hush");
+    });
+  }
+});
