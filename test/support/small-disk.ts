@@ -6,8 +6,9 @@ import { spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync, rmdirSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { describe, onTestFinished } from "vitest";
+import { onTestFinished } from "vitest";
 import { fillDisk } from "./fill-disk.ts";
+import { describeUnless } from "./describe-unless.ts";
 
 export interface SmallDisk {
   readonly folder: string;
@@ -36,18 +37,13 @@ export function smallDisk(bytes: number): SmallDisk {
 
 /** Like `describe`, but skips the tests where file systems cannot be mounted. */
 export function describeWithSmallDisks(name: string, body: () => void): void {
-  let reason = "";
+  let reason: string | null = null;
   try {
     unmount(mount(1024 * 1024));
   } catch (error) {
     reason = (error as Error).message;
   }
-  if (reason === "") {
-    describe(name, body);
-    return;
-  }
-  console.error(`SKIPPED: ${name}: ${reason}`);
-  describe.skip(`${name} (${reason})`, body);
+  describeUnless(reason, name, body);
 }
 
 function mount(bytes: number): string {

@@ -43,7 +43,12 @@ export async function setAcl(
 ): Promise<{ version: number }> {
   const acl = read.acl.map(toAcl);
   const { aversion } = await changeAsRead(read, context, (client) => {
-    return client.setAcl(read.path, acl, read.version);
+    return client.setAcl(read.path, acl, read.version).catch((error: unknown) => {
+      if (!(error instanceof ZkError) || error.code !== "invalidAcl") throw error;
+      const expected =
+        "expected schemes that they have turned on, each with an identity in its form";
+      throw new ConsoleError("badInput", `The servers refuse this ACL: ${expected}`);
+    });
   });
   return { version: aversion };
 }

@@ -163,11 +163,22 @@ describeInBrowser("the tree", () => {
 
     await button(page, "Edit ACL…").click();
     await button(page, "Add an entry").click();
-    await page.getByRole("group", { name: "Entry 2" }).getByLabel("Identity").fill("kafka");
+    const entry = page.getByRole("group", { name: "Entry 2" });
+    for (const [scheme, id, problem] of [
+      ["digest", "bob:secret", "Entry 2 of the ACL: expected user:hash"],
+      ["sasl", "kafka", "expected schemes that they have turned on"],
+    ] as const) {
+      await entry.getByLabel("Scheme").fill(scheme);
+      await entry.getByLabel("Identity").fill(id);
+      await button(page, "Save if still version 0").click();
+      await expectText(page.getByRole("alert"), problem);
+    }
+    await entry.getByLabel("Scheme").fill("ip");
+    await entry.getByLabel("Identity").fill("10.0.0.0/8");
     await expectAccessible(page);
     await button(page, "Save if still version 0").click();
     await page.getByRole("dialog").waitFor({ state: "detached" });
-    const added = { perms: Perms.read, id: { scheme: "sasl", id: "kafka" } };
+    const added = { perms: Perms.read, id: { scheme: "ip", id: "10.0.0.0/8" } };
     expect((await client.getAcl("/team/a")).acl).toEqual([...acl, added]);
 
     await page.getByRole("link", { name: "team" }).click();

@@ -9,6 +9,13 @@ import { Grey, Plain, Problem, announce, isUnknown } from "../kit/text.tsx";
 import { useAction } from "../kit/use-action.ts";
 
 const PERMS = Object.entries({ c: "create", d: "delete", r: "read", w: "write", a: "admin" });
+const EXAMPLES = new Map([
+  ["world", "anyone"],
+  ["digest", "user:hash"],
+  ["ip", "10.0.0.0/8"],
+  ["sasl", "user"],
+  ["x509", "CN=name"],
+]);
 
 interface Props {
   readonly node: NodeView;
@@ -79,7 +86,7 @@ function AclDialog({ node, onSaved, onClose }: Props & { onClose: () => void }):
           onEdit={(edited) => setAcl(edited ? acl.with(index, edited) : acl.toSpliced(index, 1))}
         />
       ))}
-      <Button onClick={() => setAcl([...acl, { scheme: "sasl", id: "", perms: "r" }])}>
+      <Button onClick={() => setAcl([...acl, { scheme: "digest", id: "", perms: "r" }])}>
         Add an entry
       </Button>
       {!isOpen && (
@@ -118,6 +125,7 @@ function EntryFields({ entry, number, onEdit }: EntryProps): JSX.Element {
       <input
         class="grow"
         aria-label="Identity"
+        placeholder={EXAMPLES.get(entry.scheme) ?? ""}
         value={entry.id}
         onInput={(event) => onEdit({ ...entry, id: event.currentTarget.value })}
       />

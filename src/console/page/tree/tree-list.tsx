@@ -1,6 +1,6 @@
 /** Draws the visible rows of the tree, and moves through them by keys. */
 import type { JSX } from "preact";
-import { useRef } from "preact/hooks";
+import { useMemo, useRef } from "preact/hooks";
 import { formatBytes, formatCount } from "../../../base/index.ts";
 import type { Row } from "../../api/tree.ts";
 import { Plain, Problem } from "../kit/text.tsx";
@@ -42,6 +42,20 @@ export function TreeList({ selected, onSelect, onVisit }: Props): JSX.Element {
     event.preventDefault();
     keys[event.key]?.();
   };
+  const actions = useRef({ toggle, onVisit });
+  actions.current = { toggle, onVisit };
+  // Scrolling renders this component for each frame, and must not render the rows.
+  const drawn = useMemo(() => {
+    return rows.map((row) => (
+      <TreeRow
+        key={row.path}
+        row={row}
+        isSelected={row === current}
+        onToggle={() => actions.current.toggle(row)}
+        onVisit={() => actions.current.onVisit(row.path, false)}
+      />
+    ));
+  }, [rows, current]);
   const offsetPx = scrollPx + (from - scrolling.rowAt(scrollPx)) * ROW_PX;
   return (
     <>
@@ -57,17 +71,7 @@ export function TreeList({ selected, onSelect, onVisit }: Props): JSX.Element {
         onKeyDown={onKeyDown}
       >
         <div class="extent" style={{ height: `${scrolling.heightPx}px` }}>
-          <div style={{ transform: `translateY(${Math.round(offsetPx)}px)` }}>
-            {rows.map((row) => (
-              <TreeRow
-                key={row.path}
-                row={row}
-                isSelected={row === current}
-                onToggle={() => toggle(row)}
-                onVisit={() => onVisit(row.path, false)}
-              />
-            ))}
-          </div>
+          <div style={{ transform: `translateY(${Math.round(offsetPx)}px)` }}>{drawn}</div>
         </div>
       </div>
     </>

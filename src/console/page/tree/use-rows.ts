@@ -5,7 +5,7 @@ import type { Row, RowWindow } from "../../api/tree.ts";
 import { useCall } from "../kit/use-call.ts";
 import type { Asked } from "../kit/use-call.ts";
 import { ancestorsOf, prefixOf } from "./node-path.ts";
-import { Scrolling } from "./scrolling.ts";
+import { ROW_PX, Scrolling } from "./scrolling.ts";
 
 /** Rows are asked for in steps of this size, with one step to spare on each side. */
 const STEP = 20;
@@ -34,14 +34,16 @@ export function useRows(
   const open = [...new Set([...opened, ...ancestorsOf(selected)])].slice(-OPEN_MAX);
   lastOpen = open;
   useEffect(() => setOpened(open), [open.length]);
-  const total = useRef(0);
-  const before = new Scrolling(total.current, viewPx);
-  const from = Math.max(0, Math.floor(before.rowAt(scrollPx) / STEP - 1) * STEP);
-  const count = Math.min(ROWS_MAX, Math.ceil(before.visible) + 3 * STEP);
-  const asked = useCall("followRows", { open, selected, from, count });
+  const [from, setFrom] = useState(0);
+  const count = Math.min(ROWS_MAX, Math.ceil(viewPx / ROW_PX) + 3 * STEP);
+  const asked = useCall("followRows", viewPx === 0 ? null : { open, selected, from, count });
   const { result: window, isCurrent } = asked;
-  total.current = window?.total ?? 0;
-  const scrolling = new Scrolling(total.current, viewPx);
+  const scrolling = new Scrolling(window?.total ?? 0, viewPx);
+  const wantedFrom = Math.max(0, Math.floor(scrolling.rowAt(scrollPx) / STEP - 1) * STEP);
+  // A new question ends the one before. Without this wait, fast scrolling would get no answer.
+  useEffect(() => {
+    if (isCurrent) setFrom(wantedFrom);
+  }, [wantedFrom, isCurrent]);
   const reveal = (row: number): void => {
     list.current?.scrollTo({ top: scrolling.reveal(row, list.current.scrollTop) });
   };

@@ -1,16 +1,12 @@
 /** Real Prometheus software for tests. Without it, the tests are skipped with a message. */
-import { describe } from "vitest";
 import { findMissingTools } from "../../support/missing-tools.ts";
+import { describeUnless } from "../../../support/describe-unless.ts";
 
 /** Like `describe`, but skips the tests on a machine without Prometheus. */
 export function describeWithPrometheus(name: string, body: () => void): void {
-  if (findMissingTools(["prometheus", "promtool"]).length === 0) {
-    describe(name, body);
-    return;
-  }
+  const isInstalled = findMissingTools(["prometheus", "promtool"]).length === 0;
   const reason = "needs prometheus and promtool, from Debian's package prometheus";
-  console.error(`SKIPPED: ${name}: ${reason}`);
-  describe.skip(`${name} (${reason})`, body);
+  describeUnless(isInstalled ? null : reason, name, body);
 }
 
 /** The samples of one scrape by series, such as `name{label="value"}`. */

@@ -4,13 +4,12 @@
  */
 import { existsSync } from "node:fs";
 import axe from "axe-core";
-import { chromium } from "playwright-core";
 import type { Browser, BrowserContextOptions, Locator, Page } from "playwright-core";
 import { afterAll, expect, onTestFinished } from "vitest";
 import { describeUnless } from "../../../support/describe-unless.ts";
+import { CHROMIUM, launchBrowser } from "./chromium.ts";
 import type { ConsoleAddress } from "./console-process.ts";
 
-const PROGRAM = process.env["ENSEMBLE_CHROMIUM"] ?? "/usr/bin/chromium";
 /** Tests wait for something to happen; they do not measure how soon. */
 const WAIT_MS_MAX = 45_000;
 
@@ -18,15 +17,11 @@ export const PHONE = { viewport: { width: 390, height: 844 }, isMobile: true, ha
 
 let browser: Promise<Browser> | undefined;
 
-/** The browser can resolve no name, so it stays on loopback. */
-export function launchBrowser(): Promise<Browser> {
-  const args = ["--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1", "--disable-gpu"];
-  return chromium.launch({ executablePath: PROGRAM, args: [...args, "--no-proxy-server"] });
-}
-
 /** Like `describe`, but skips the tests where Chromium is missing. */
 export function describeInBrowser(name: string, body: () => void): void {
-  const reason = existsSync(PROGRAM) ? null : `needs Chromium as ${PROGRAM}, or ENSEMBLE_CHROMIUM`;
+  const reason = existsSync(CHROMIUM)
+    ? null
+    : `needs Chromium as ${CHROMIUM}, or ENSEMBLE_CHROMIUM`;
   describeUnless(reason, name, () => {
     afterAll(async () => {
       await (await browser)?.close();
