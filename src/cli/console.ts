@@ -1,4 +1,5 @@
 /** Defines `ensemble console`. */
+import { Option } from "commander";
 import type { Command } from "commander";
 import { addServerOptions } from "./access/server-options.ts";
 import {
@@ -29,10 +30,16 @@ export function registerConsole(program: Command, deps: ConsoleDeps): void {
     )
     .option("--login-token-file <file>", "a file with the token (default: a new one at each start)")
     .option("--user <name>", "the name for the audit log (default: your login name)")
+    .addOption(new Option("--for-up", "take orders from 'ensemble up'").hideHelp())
     .option("--admin-port <port>", "the servers' admin port; Ensemble's servers report it");
   addArchiveOptions(command);
   addServerOptions(command, { timeoutMs: 2000, sessionTimeoutMs: 10_000 }).action(
     async (flags: ConsoleFlags) => {
+      if (flags.forUp === true) {
+        const { runConsoleForUp } = await import("./console/run-console-for-up.ts");
+        await runConsoleForUp(flags, deps);
+        return;
+      }
       const { runConsole } = await import("./console/run-console.ts");
       await runConsole(flags, deps);
     },

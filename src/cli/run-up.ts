@@ -13,6 +13,8 @@ import {
 } from "../operator/index.ts";
 import type { Ensemble } from "../operator/index.ts";
 import { readUserText } from "../files/index.ts";
+import { createUpConsole } from "./up-console.ts";
+import type { UpConsole } from "./up-console.ts";
 import { adviseOnCount, createEventPrinter } from "./up-events.ts";
 import type { UpDeps, UpFlags } from "./up-options.ts";
 
@@ -23,6 +25,8 @@ export async function runUp(file: string, flags: UpFlags, deps: UpDeps): Promise
   const ensemble = readWanted(text, file);
   const { namespace, name } = ensemble.metadata;
   const folder = resolve(deps.workingFolder, flags.dataDir ?? join("data", namespace, name));
+  const printEvent = createEventPrinter(print);
+  let webConsole: UpConsole | undefined;
   const local = await LocalEnsemble.open({
     ensemble,
     folder,
@@ -30,8 +34,12 @@ export async function runUp(file: string, flags: UpFlags, deps: UpDeps): Promise
     peerPortBase: flags.peerPortBase ?? null,
     server: deps.server,
     clock: deps.clock,
-    onEvent: createEventPrinter(print),
+    onEvent: (event) => {
+      printEvent(event);
+      webConsole?.onEvent(event);
+    },
   });
+  if (flags.console) webConsole = createUpConsole({ local, ensemble, folder }, flags, deps);
   const shownFolder = showPath(folder, deps.workingFolder);
   print(`${describe(ensemble)}, data in ${shownFolder}`);
   for (const line of adviseOnCount(ensemble.spec.replicas)) print(line);
@@ -40,8 +48,10 @@ export async function runUp(file: string, flags: UpFlags, deps: UpDeps): Promise
     signals += 1;
     if (signals === 1) {
       print("Stopping; press Ctrl-C again to kill the members");
+      void webConsole?.stop();
       local.stop();
     } else {
+      webConsole?.kill();
       local.kill();
     }
   });
@@ -50,6 +60,7 @@ export async function runUp(file: string, flags: UpFlags, deps: UpDeps): Promise
     await local.run();
   } finally {
     watch.close();
+    await webConsole?.stop();
   }
   print(`Stopped; the data stays in ${shownFolder}`);
 }

@@ -1,5 +1,5 @@
 /** Turns the events of an ensemble into the plain lines that `ensemble up` prints. */
-import type { LocalEvent, MemberReport } from "../operator/index.ts";
+import type { ConsoleEvent, LocalEvent, MemberReport } from "../operator/index.ts";
 import { formatTable } from "./output/table.ts";
 
 /**
@@ -36,14 +36,8 @@ function describeEvent(event: LocalEvent, hasServed: boolean): string[] {
       return [`${member} is stopping`];
     case "memberStopped":
       return [`${member} stopped`];
-    case "memberFailed": {
-      const { signal, exitCode, lastWords } = event;
-      const cause = signal ?? `exit code ${String(exitCode ?? "unknown")}`;
-      // A member that was killed by a signal could not print the reason.
-      const reason = signal === null ? lastWords?.replace(/^ensemble: /u, "") : undefined;
-      const because = reason === undefined ? "" : `: ${reason}`;
-      return [`${member} ended unexpectedly (${cause})${because}`];
-    }
+    case "memberFailed":
+      return [`${member} ended unexpectedly ${describeEnd(event)}`];
     case "roleChanged":
       if (!hasServed) return [];
       return [`${member} is ${ROLES[event.role] ?? event.role}`];
@@ -71,14 +65,35 @@ function describeEvent(event: LocalEvent, hasServed: boolean): string[] {
   }
 }
 
+export function describeConsoleEvent(event: ConsoleEvent): string {
+  if (event.kind === "consoleListens") return `Console: ${event.address}`;
+  const what = event.hasListened ? "ended unexpectedly" : "cannot start";
+  const next = event.willRestart ? "Restarting it" : "The ensemble runs without it";
+  return `The console ${what} ${describeEnd(event)}. ${next}`;
+}
+
+function describeEnd({
+  signal,
+  exitCode,
+  lastWords,
+}: Omit<Extract<LocalEvent, { readonly kind: "memberFailed" }>, "kind" | "id">): string {
+  const cause = signal ?? `exit code ${String(exitCode ?? "unknown")}`;
+  // A process that was killed by a signal could not print the reason.
+  const reason = signal === null ? lastWords?.replace(/^ensemble: /u, "") : undefined;
+  return reason === undefined ? `(${cause})` : `(${cause}): ${reason}`;
+}
+
+export function connectionStringOf(members: readonly MemberReport[]): string {
+  return members.map(({ clientAddress }) => clientAddress).join(",");
+}
+
 const ROLES: Readonly<Partial<Record<MemberReport["role"], string>>> = {
   none: "not serving",
   learner: "receiving the data",
 };
 
 function formatTableAndAddress(members: readonly MemberReport[]): string[] {
-  const connection = members.map(({ clientAddress }) => clientAddress).join(",");
-  return ["", ...formatMembers(members), "", `Connection string: ${connection}`];
+  return ["", ...formatMembers(members), "", `Connection string: ${connectionStringOf(members)}`];
 }
 
 function formatMembers(members: readonly MemberReport[]): string[] {

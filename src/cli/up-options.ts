@@ -10,6 +10,8 @@ export interface UpDeps {
   readonly quickstartFile: (dataFolder: string | undefined) => string;
   /** The command that starts a member. */
   readonly server: ServerCommand;
+  /** The command that starts the web console. */
+  readonly consoleProgram: ServerCommand;
   /** Writes a line for the user. */
   readonly print: (line: string) => void;
   /** Calls the handler at each Ctrl-C or SIGTERM from now on. */
@@ -21,4 +23,6 @@ export interface UpFlags {
   readonly dataDir?: string;
   readonly clientPortBase?: number;
   readonly peerPortBase?: number;
+  readonly console: boolean;
+  readonly consolePort?: number;
 }

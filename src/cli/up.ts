@@ -2,8 +2,9 @@
  * The command line of `ensemble up [FILE]`. The implementation is in `run-up.ts`, which is loaded
  * only when the command runs: the servers that it starts run the same program and do not need it.
  */
-import { InvalidArgumentError } from "commander";
+import { InvalidArgumentError, Option } from "commander";
 import type { Command } from "commander";
+import { CONSOLE_PORT } from "./console/console-options.ts";
 import { addExamples } from "./examples.ts";
 import type { UpDeps, UpFlags } from "./up-options.ts";
 
@@ -25,6 +26,12 @@ export function registerUp(program: Command, deps: UpDeps): void {
       "where to look for ports between members; 0 for any (default: the last ones, or 28880)",
       parsePort,
     )
+    .option(
+      "--console-port <port>",
+      `port of the web console; 0 for any (default: ${CONSOLE_PORT}, or any free one)`,
+      parsePort,
+    )
+    .addOption(new Option("--no-console", "run no web console").conflicts("consolePort"))
     .action(async (named: string | undefined, flags: UpFlags) => {
       const { runUp } = await import("./run-up.ts");
       const file = named ?? deps.quickstartFile(flags.dataDir);

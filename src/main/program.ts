@@ -87,7 +87,15 @@ function createRoot(name: string, { version }: ProgramDeps): Command {
 function registerServingCommands(program: Command, deps: ProgramDeps): void {
   const { env, clock } = deps;
   const podName = env["POD_NAME"] ?? null;
-  registerUp(program, { ...deps, server: { command: [...deps.self, "member"], env }, print });
+  registerUp(program, {
+    ...deps,
+    server: { command: [...deps.self, "member"], env },
+    consoleProgram: {
+      command: [...deps.self, "console", "--for-up"],
+      env: { ...env, ENSEMBLE_SERVER: undefined },
+    },
+    print,
+  });
   registerServer(program, {
     ...deps,
     loadServerConfig,

@@ -13,8 +13,14 @@ export {
   readEnsemble,
 } from "./api/index.ts";
 export type { Ensemble } from "./api/index.ts";
-export { LocalEnsemble, findUnusedFields, watchText } from "./local/index.ts";
-export type { LocalEvent, MemberReport, ServerCommand } from "./local/index.ts";
+export { LocalConsole, LocalEnsemble, findUnusedFields, watchText } from "./local/index.ts";
+export type {
+  ConsoleEvent,
+  ConsoleOrders,
+  LocalEvent,
+  MemberReport,
+  ServerCommand,
+} from "./local/index.ts";
 export {
   buildAdminSecret,
   buildConfigMap,

@@ -17,6 +17,7 @@ import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { runCommand } from "../compat/support/run-command.ts";
+import { expectServedPage } from "./console/support/served-page.ts";
 import { ANY_PORTS, CommandRun } from "./support/command-run.ts";
 
 interface Manifest {
@@ -49,11 +50,12 @@ beforeAll(async () => {
 afterAll(() => rmSync(folder, { recursive: true }));
 
 test(
-  "the package runs an ensemble without a file, and exports the typed client library",
+  "the package runs an ensemble and its console, and exports the typed client library",
   async () => {
     const { bin } = readManifest();
     const up = new CommandRun({ folder, entry: join(installed, bin.ensemble) }, "up", ...ANY_PORTS);
     const [, servers = ""] = await up.match(/^Connection string: (.*)\n/mu);
+    await expectServedPage(await up.consoleAddress(), "default/quickstart");
     const program = `
     import { connect } from "ensemble";
     import type { Stat } from "ensemble";
@@ -87,7 +89,7 @@ test("the bundled command finds the program of its workers", async () => {
   const text = JSON.stringify({ ...kind, metadata: { name: "workers" }, spec });
   writeFileSync(join(folder, "workers.yaml"), text);
   const entry = join(installed, readManifest().bin.ensemble);
-  const up = new CommandRun({ folder, entry }, "up", "workers.yaml", ...ANY_PORTS);
+  const up = new CommandRun({ folder, entry }, "up", "workers.yaml", "--no-console", ...ANY_PORTS);
   const [, servers = ""] = await up.match(/^Connection string: (.*)\n/mu);
   const { stdout } = await runCommand(process.execPath, [entry, "shell", "-s", servers, "ls", "/"]);
   expect(stdout).toBe("[zookeeper]\n");

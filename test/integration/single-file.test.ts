@@ -9,6 +9,7 @@ import { connect } from "../../src/client/index.ts";
 import { findFreePorts } from "../compat/support/ports.ts";
 import { runCommand } from "../compat/support/run-command.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
+import { expectServedPage } from "./console/support/served-page.ts";
 import { ANY_PORTS, CommandRun } from "./support/command-run.ts";
 import { eventually } from "./support/test-ensemble.ts";
 
@@ -42,13 +43,14 @@ test("the single file is the whole program", async () => {
     expect(text).toContain(firstLine);
   }
 
-  // Members, their admin servers and metrics, the shell, and the watchdog.
+  // Members, their admin servers and metrics, the console, the shell, and the watchdog.
   const up = start("up", ...ANY_PORTS);
   const [member] = await up.members();
   const [, metrics] = await up.match(/^1 .* (127\S+) +\d+$/mu);
   expect(existsSync(join(folder, "data/quickstart.yaml"))).toBe(true);
   expect((await fetch(`http://127.0.0.1:${member!.adminPort}/commands/ruok`)).ok).toBe(true);
   expect(await (await fetch(`http://${metrics!}/metrics`)).text()).toContain("znode_count");
+  await expectServedPage(await up.consoleAddress(), "default/quickstart");
   const servers = ["-s", `127.0.0.1:${member!.port}`];
   expect((await run(["shell", ...servers, "ls", "/"])).stdout).toBe("[zookeeper]\n");
   expect((await run(["lock", "/a", ...servers, "--", "sh", "-c", "exit 9"])).exitCode).toBe(9);

@@ -24,6 +24,7 @@ export interface ConsoleFlags extends ServingFlags, MemberFlags {
   readonly identity?: readonly string[];
   readonly recipient?: readonly string[];
   readonly quorumTls?: string;
+  readonly forUp?: boolean;
 }
 
 export interface ConsoleDeps extends CommandDeps, Pick<ServeDeps, "createLogger"> {

@@ -36,7 +36,7 @@ async function allServers(given: string, target: Target): Promise<string> {
   return [...new Set(addresses.map(formatServer))].join(",") + chroot;
 }
 
-function loginName(): string {
+export function loginName(): string {
   try {
     return userInfo().username;
   } catch {

@@ -9,13 +9,21 @@ import { lacksByFlags, serveConsole } from "./serve-console.ts";
 
 const TOKEN_LENGTH_MIN = 16;
 
+interface Served {
+  readonly site: Site;
+  readonly caller: Caller;
+  /** @default the one in the file, or a new one */
+  readonly token?: string;
+}
+
 export async function serveSite(
-  { site, caller }: { readonly site: Site; readonly caller: Caller },
+  { site, caller, token: given }: Served,
   flags: ServingFlags & Pick<ConsoleFlags, "loginTokenFile">,
   deps: ConsoleDeps,
 ): Promise<void> {
   const file = flags.loginTokenFile;
-  const token = file === undefined ? randomBytes(24).toString("base64url") : readToken(file);
+  const token =
+    file === undefined ? (given ?? randomBytes(24).toString("base64url")) : readToken(file);
   const lacks = { ...caller.lacks, ...lacksByFlags(flags) };
   const gate = createTokenGate(token, { site, caller: { ...caller, lacks } });
   const logger = deps.createLogger({ file: null, level: "info" });

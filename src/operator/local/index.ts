@@ -1,5 +1,7 @@
 /** Public API of `operator/local/`: an ensemble as processes and folders on this machine. */
 export { watchText } from "./file-watch.ts";
+export { LocalConsole } from "./local-console.ts";
+export type { ConsoleEvent, ConsoleOrders } from "./local-console.ts";
 export { LocalEnsemble } from "./local-ensemble.ts";
 export type { LocalEvent } from "./local-ensemble.ts";
 export type { MemberReport } from "./local-member.ts";

@@ -20,6 +20,7 @@ import { hasQuorum, viewEnsemble } from "../plan/ensemble-view.ts";
 import { planEnsemble } from "../plan/index.ts";
 import type { EnsembleWanted } from "../plan/index.ts";
 import type { MemberAccess } from "../members/member-access.ts";
+import { operatorCredentials } from "../members/operator-digest.ts";
 import { Announcer } from "./announcer.ts";
 import type { EnsembleEvent } from "./announcer.ts";
 import { carryOut } from "./carry-out.ts";
@@ -199,6 +200,11 @@ export class LocalEnsemble {
   /** Kills all members at once. Call `stop()` first. */
   kill(): void {
     this.#processes.kill();
+  }
+
+  /** `user:password` with which the members grant everything, during this run. */
+  get operatorLogin(): string {
+    return operatorCredentials(this.#adminPassword);
   }
 
   /** Returns the members as they were last seen. */

@@ -4,6 +4,7 @@
  *
  *     <ensemble folder>/ensemble.json       the recorded state (ensemble-state.ts)
  *     <ensemble folder>/lock                the process that manages the folder (folder-lock.ts)
+ *     <ensemble folder>/web-console.log     the changes made in the web console
  *     <ensemble folder>/member-N/zoo.cfg    the settings, from the specification
  *     <ensemble folder>/member-N/members    the lines of all members
  *     <ensemble folder>/member-N/founders   who may form the ensemble, only while it forms

@@ -66,8 +66,9 @@ export class CommandRun {
     });
   }
 
+  /** Runs `e.yaml` without a console. */
   static up(folder: string, ...flags: string[]): CommandRun {
-    return new CommandRun(folder, "up", "e.yaml", ...flags);
+    return new CommandRun(folder, "up", "e.yaml", "--no-console", ...flags);
   }
 
   /** Waits until the output from `from` on matches, and returns the match. */
@@ -78,6 +79,13 @@ export class CommandRun {
       if (this.#hasEnded) throw new Error(`Ended without a match: ${this.output}`);
       await new Promise<void>((resolve) => (this.#listen = resolve));
     }
+  }
+
+  /** Waits for the address of the console in the output from `from` on. */
+  async consoleAddress(from = 0): Promise<string> {
+    const [line, address] = await this.match(/^(?:Console: (.*)|The console cannot.*)\n/mu, from);
+    if (address === undefined) throw new Error(line);
+    return address;
   }
 
   /** Waits for a table in the output from `from` on; returns the members in the newest table. */

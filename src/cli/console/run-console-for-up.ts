@@ -1,0 +1,89 @@
+/** The console that `ensemble up` starts. It follows the orders on its standard input. */
+import { once } from "node:events";
+import { createInterface } from "node:readline";
+import { setTimeout as delay } from "node:timers/promises";
+import { errnoOf } from "../../base/index.ts";
+import { Site } from "../../console/index.ts";
+import type { ConsoleOrders } from "../../operator/index.ts";
+import type { Target } from "../../survey/index.ts";
+import { connectByFlags } from "../access/connect.ts";
+import { targetByFlags } from "../access/member-flags.ts";
+import { CommandError } from "../output/command-error.ts";
+import type { ConsoleDeps, ConsoleFlags } from "./console-options.ts";
+import { loginName } from "./run-console.ts";
+import { serveSite } from "./serve-site.ts";
+
+/** Without `ensemble up` the members stop too, so a change or a session may never end. */
+const ORPHAN_MS_MAX = 2000;
+
+export async function runConsoleForUp(flags: ConsoleFlags, deps: ConsoleDeps): Promise<void> {
+  const lines = createInterface(deps.stdin);
+  const ended = once(lines, "close");
+  const members = new Members(flags, deps);
+  const orders = await new Promise<ConsoleOrders | null>((resolve) => {
+    lines.once("close", () => resolve(null));
+    lines.on("line", (line) => {
+      const next = JSON.parse(line) as ConsoleOrders;
+      members.replace(next.servers);
+      resolve(next);
+    });
+  });
+  if (orders === null) return;
+  const { name, login, token, port, logFile } = orders;
+  const site = new Site({
+    name,
+    target: members,
+    clock: deps.clock,
+    adminLogins: async () => [login],
+    connect: () => connectByFlags({ ...members.flags, auth: [`digest:${login}`] }, {}),
+  });
+  const serving = serveSite(
+    { site, caller: { name: loginName(), lacks: {} }, token },
+    { values: true, ...(port !== null && { port: String(port) }) },
+    {
+      ...deps,
+      createLogger: ({ level }) => deps.createLogger({ file: logFile, level }),
+      onStopSignal: (stop) => {
+        deps.onStopSignal(stop);
+        void ended.then(stop);
+      },
+    },
+  ).catch((cause: unknown) => {
+    if (!(cause instanceof CommandError) || errnoOf(cause.cause) !== "EADDRINUSE") throw cause;
+    const message = `another program uses port ${String(port)}; choose one with --console-port`;
+    throw new CommandError("refused", message, { cause });
+  });
+  await Promise.race([serving, ended.then(() => delay(ORPHAN_MS_MAX))]);
+}
+
+/** The members of the last orders. Logins in the environment are meant for other ensembles. */
+class Members implements Target {
+  readonly #deps: Pick<ConsoleDeps, "env" | "clock">;
+  #flags: ConsoleFlags;
+  #target: Target;
+
+  constructor(flags: ConsoleFlags, { clock }: ConsoleDeps) {
+    this.#deps = { env: {}, clock };
+    this.#flags = flags;
+    this.#target = targetByFlags(flags, this.#deps);
+  }
+
+  get flags(): ConsoleFlags {
+    return this.#flags;
+  }
+
+  get options(): Target["options"] {
+    return this.#target.options;
+  }
+
+  get doctor(): string {
+    return this.#target.doctor;
+  }
+
+  readonly find: Target["find"] = () => this.#target.find();
+
+  replace(server: string): void {
+    this.#flags = { ...this.#flags, server };
+    this.#target = targetByFlags(this.#flags, this.#deps);
+  }
+}

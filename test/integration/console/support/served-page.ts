@@ -1,0 +1,18 @@
+/** Checks without a browser that a console has all that its page needs. */
+import { expect } from "vitest";
+import { ConsoleAddress } from "./console-process.ts";
+
+export async function expectServedPage(address: string, ensemble: string): Promise<void> {
+  const site = new ConsoleAddress(address);
+  const read = async (path: string): Promise<string> => {
+    const response = await fetch(site.origin + path);
+    expect(response.status, path).toBe(200);
+    return response.text();
+  };
+  const assets = (await read("/")).match(/\/assets\/[\w.-]+/gu) ?? [];
+  expect(assets).toEqual(expect.arrayContaining(["/assets/console.js", "/assets/console.css"]));
+  for (const asset of assets) expect(await read(asset)).not.toBe("");
+  expect(await read("/assets/licences.txt")).toMatch(/^\/\/ preact .*^\/\/ uplot /msu);
+  expect(await site.call("session", {})).toMatchObject({ ensemble });
+  expect(await site.first("followNode", { path: "/zookeeper" })).toMatchObject({ owner: null });
+}
