@@ -4,14 +4,15 @@
  */
 import { spawnSync } from "node:child_process";
 import { judgeAudit } from "./judge-audit.ts";
+import { findShippedPackages } from "./shipped-packages.ts";
 
-const args = ["audit", "--json", "--omit=dev", "--fetch-timeout=20000", "--fetch-retries=1"];
+const args = ["audit", "--json", "--include=dev", "--fetch-timeout=20000", "--fetch-retries=1"];
 const { stdout, error } = spawnSync("npm", args, {
   encoding: "utf8",
   stdio: ["ignore", "pipe", "inherit"],
 });
 if (error !== undefined) throw new Error("Cannot run npm audit", { cause: error });
 
-const { outcome, text } = judgeAudit(stdout);
+const { outcome, text } = judgeAudit(stdout, new Set((await findShippedPackages()).keys()));
 console.log(outcome === "passed" ? text : `\n!!! ${text}\n`);
 process.exitCode = outcome === "failed" ? 1 : 0;

@@ -11,6 +11,8 @@ export interface Verdict {
 interface Finding {
   readonly name: string;
   readonly severity: string;
+  /** The folders of the vulnerable copies. */
+  readonly nodes?: readonly string[];
   /** Advisories, and the names of vulnerable dependencies. */
   readonly via: readonly (string | { readonly title: string; readonly url: string })[];
 }
@@ -21,10 +23,13 @@ interface Output {
   readonly message?: string;
 }
 
-export function judgeAudit(json: string): Verdict {
+/** @param shipped - the folders of the packages that count. */
+export function judgeAudit(json: string, shipped: ReadonlySet<string>): Verdict {
   const { vulnerabilities, message } = parse(json);
   if (vulnerabilities !== undefined) {
-    const lines = Object.values(vulnerabilities).map(describe);
+    const lines = Object.values(vulnerabilities)
+      .filter(({ nodes }) => nodes?.some((folder) => shipped.has(folder)) ?? true)
+      .map(describe);
     if (lines.length === 0) return { outcome: "passed", text: "No known vulnerabilities" };
     return { outcome: "failed", text: ["Vulnerable dependencies:", ...lines].join("\n") };
   }

@@ -1,14 +1,11 @@
 /**
- * Writes `sbom.cdx.json`: the packages that Ensemble ships with, in CycloneDX. The lock file
- * decides which these are. `npm sbom --omit dev` would also drop each shipped package that a
- * development tool uses too.
+ * Writes `sbom.cdx.json`: the packages that Ensemble ships with, in CycloneDX.
+ * `npm sbom --omit dev` would drop the packages of the console's page, and each shipped package that
+ * a development tool uses too.
  */
 import { execFileSync } from "node:child_process";
-import { readFileSync, writeFileSync } from "node:fs";
-
-interface Lock {
-  readonly packages: Readonly<Record<string, { name?: string; version: string; dev?: boolean }>>;
-}
+import { writeFileSync } from "node:fs";
+import { findShippedPackages } from "./shipped-packages.ts";
 
 interface Sbom {
   readonly metadata: { readonly component: object };
@@ -18,14 +15,7 @@ interface Sbom {
 
 const FILE = "sbom.cdx.json";
 
-const { packages } = JSON.parse(readFileSync("package-lock.json", "utf8")) as Lock;
-const shipped = new Set(
-  Object.entries(packages)
-    .filter(([, { dev }]) => dev !== true)
-    .map(
-      ([path, { name = path.replace(/.*node_modules\//u, ""), version }]) => `${name}@${version}`,
-    ),
-);
+const shipped = new Set((await findShippedPackages()).values());
 
 const args = ["sbom", "--sbom-format=cyclonedx", "--sbom-type=application", "--package-lock-only"];
 const all = JSON.parse(execFileSync("npm", args, { encoding: "utf8", maxBuffer: 2 ** 26 })) as Sbom;

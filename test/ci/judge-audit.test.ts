@@ -5,6 +5,6 @@ test.each(["", "null", "{}", "<html>", '{"error":{"code":"ENOLOCK"}}'])(
   "an audit fails with the output %j",
   (output) => {
     const text = `Expected a report from npm audit, found '${output}'`;
-    expect(judgeAudit(output)).toEqual({ outcome: "failed", text });
+    expect(judgeAudit(output, new Set())).toEqual({ outcome: "failed", text });
   },
 );

@@ -1,4 +1,4 @@
-/** The audit of a project with one dependency, with the real npm and a registry on loopback. */
+/** The audit of a project with three dependencies, with the real npm and a registry on loopback. */
 import { once } from "node:events";
 import { writeFileSync } from "node:fs";
 import { createServer } from "node:http";
@@ -9,18 +9,35 @@ import { runCommand } from "../compat/support/run-command.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 
 const AUDIT = join(import.meta.dirname, "../../.ci/audit.ts");
-const project = { dependencies: { sieve: "1.0.0" } };
-const packages = { "": project, "node_modules/sieve": { version: "1.0.0" } };
+const version = "1.0.0";
+/** The console's page bundles `preact`, but not `tool`. */
+const project = {
+  dependencies: { sieve: version },
+  devDependencies: { preact: version, tool: version },
+};
+const packages = {
+  "": project,
+  "node_modules/sieve": { version },
+  "node_modules/preact": { version, dev: true },
+  "node_modules/tool": { version, dev: true },
+};
 const advisory = { id: 1, title: "Leaks", url: "urn:1", severity: "low", vulnerable_versions: "*" };
-const sieve = { name: "sieve", versions: { "1.0.0": { name: "sieve", version: "1.0.0" } } };
+const describe = (name: string) => ({ name, versions: { [version]: { name, version } } });
 
 test.each([
-  { status: 200, answer: {}, exitCode: 0, text: "No known vulnerabilities" },
-  { status: 200, answer: { sieve: [advisory] }, exitCode: 1, text: "sieve (low): Leaks, urn:1" },
+  { status: 200, answer: { tool: [advisory] }, exitCode: 0, text: "No known vulnerabilities" },
+  {
+    status: 200,
+    answer: { preact: [advisory], sieve: [advisory] },
+    exitCode: 1,
+    text: "preact (low): Leaks, urn:1\nsieve (low): Leaks, urn:1",
+  },
   { status: 405, answer: {}, exitCode: 0, text: "!!! The dependency audit is SKIPPED" },
 ])("the audit reports $text", async ({ status, answer, exitCode, text }) => {
-  await using registry = createServer(({ method }, response) => {
-    response.writeHead(status).end(JSON.stringify(method === "POST" ? answer : sieve));
+  await using registry = createServer(({ method, url = "" }, response) => {
+    response
+      .writeHead(status)
+      .end(JSON.stringify(method === "POST" ? answer : describe(url.slice(1))));
   }).listen(0, "127.0.0.1");
   await once(registry, "listening");
   const cwd = temporaryFolder();
