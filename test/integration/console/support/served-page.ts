@@ -12,7 +12,8 @@ export async function expectServedPage(address: string, ensemble: string): Promi
   const assets = (await read("/")).match(/\/assets\/[\w.-]+/gu) ?? [];
   expect(assets).toEqual(expect.arrayContaining(["/assets/console.js", "/assets/console.css"]));
   for (const asset of assets) expect(await read(asset)).not.toBe("");
-  expect(await read("/assets/licences.txt")).toMatch(/^\/\/ preact .*^\/\/ uplot /msu);
+  const licensed = (await read("/assets/licences.txt")).match(/(?<=^\/\/ )\w+(?= \d)/gmu);
+  expect(licensed).toEqual(expect.arrayContaining(["preact", "uplot"]));
   expect(await site.call("session", {})).toMatchObject({ ensemble });
   expect(await site.first("followNode", { path: "/zookeeper" })).toMatchObject({ owner: null });
 }
