@@ -10,7 +10,8 @@ import { childrenOf, ensureNode, isThere } from "./nodes.ts";
 import { inAnySession, optionsOf, orNull } from "./patience.ts";
 import { untilWoken } from "./wake-up.ts";
 
-const READY = "ready";
+/** The node that lets the members enter. */
+export const READY = "ready";
 const KAZOO_MEMBER = /^[\da-f]{32}$/u;
 
 /** One member's view of a double barrier. Use a new path for each round. */

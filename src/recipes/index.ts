@@ -40,3 +40,13 @@ export { hasCode, orNull, patiently, pause, unlessAborted } from "./patience.ts"
 export { ReadBacklog } from "./read-backlog.ts";
 export { deleteInBatches, scanSubtree } from "./subtree.ts";
 export type { ScannedNode, SubtreeScan } from "./subtree.ts";
+
+// For programs that look at the recipes of others.
+export { isWriter } from "./locks/lock-layouts.ts";
+export { dueMsOf, queueLayouts } from "./queues/queue-layouts.ts";
+export { isPartOf, recognize } from "./recognize/recognize.ts";
+export { readRoster } from "./recognize/roster.ts";
+export type { Lineup } from "./recognize/roster.ts";
+export type { NodeReader, Shape } from "./recognize/shape.ts";
+export { RUN_NODES, parseRun } from "./run-format.ts";
+export type { Run } from "./run-format.ts";

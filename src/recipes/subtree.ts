@@ -24,7 +24,9 @@ export interface SubtreeScan {
   /** @default no limit */
   readonly depthMax?: number;
   /** Gets parents before their children. It may read the node: the next requests wait for it. */
-  readonly visit: (node: ScannedNode) => Promise<void> | void;
+  readonly visit?: ((node: ScannedNode) => Promise<void> | void) | undefined;
+  /** Returns the children of a node that the scan goes on with. @default all */
+  readonly choose?: (path: string, children: readonly string[]) => Promise<readonly string[]>;
   /** Gets each node below the root that may not be read. Without it, the scan fails there. */
   readonly onDenied?: ((path: string, error: ZkError) => void) | undefined;
 }
@@ -35,13 +37,14 @@ export interface SubtreeScan {
  */
 export async function* scanSubtree(
   client: EnsembleClient,
-  { root, action, depthMax = Infinity, visit, onDenied }: SubtreeScan,
+  { root, action, depthMax = Infinity, visit, choose, onDenied }: SubtreeScan,
 ): AsyncGenerator<number, void, undefined> {
   const read = async (path: string, depth: number): Promise<string[]> => {
     try {
       const { children, stat } = await client.getChildren(path);
-      await visit({ path, depth, stat });
-      return depth < depthMax ? children.map((name) => joinPath(path, name)) : [];
+      await visit?.({ path, depth, stat });
+      const chosen = choose === undefined ? children : await choose(path, children);
+      return depth < depthMax ? chosen.map((name) => joinPath(path, name)) : [];
     } catch (error) {
       if (!(error instanceof ZkError)) throw error;
       if (error.code === "noNode") {

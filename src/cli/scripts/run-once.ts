@@ -4,12 +4,11 @@
  * `--retry`, because half a migration may need a person.
  */
 import { Election } from "../../recipes/index.ts";
-import type { Hold } from "../../recipes/index.ts";
+import type { Hold, Run } from "../../recipes/index.ts";
 import { CommandError, ExitCode } from "../output/command-error.ts";
 import { refuseCommand } from "./check-call.ts";
 import { lockContest, showId } from "./contests.ts";
 import { RunRecord } from "./run-record.ts";
-import type { Run } from "./run-record.ts";
 import type { RunOnceFlags, ScriptCall, ScriptDeps } from "./script-deps.ts";
 import { ScriptError, describeLoss } from "./script-error.ts";
 import { ScriptRun } from "./script-run.ts";

@@ -5,19 +5,9 @@
  */
 import { MultiError, joinPath } from "../../client/index.ts";
 import type { EnsembleClient } from "../../client/index.ts";
-import { orNull, patiently } from "../../recipes/index.ts";
-import type { Hold } from "../../recipes/index.ts";
+import { RUN_NODES, orNull, parseRun, patiently } from "../../recipes/index.ts";
+import type { Hold, Run } from "../../recipes/index.ts";
 import { ScriptError } from "./script-error.ts";
-
-/** One run. Times are in ISO 8601, by the runner's clock. */
-export interface Run {
-  readonly id: string;
-  readonly token: string;
-  readonly startedAt: string;
-  /** Both are null until the command has ended. */
-  readonly endedAt: string | null;
-  readonly exitCode: number | null;
-}
 
 export class RunRecord {
   readonly lockPath: string;
@@ -25,9 +15,9 @@ export class RunRecord {
   readonly #path: string;
 
   constructor(client: EnsembleClient, path: string) {
-    this.lockPath = joinPath(path, "lock");
+    this.lockPath = joinPath(path, RUN_NODES.lock);
     this.#client = client;
-    this.#path = joinPath(path, "result");
+    this.#path = joinPath(path, RUN_NODES.record);
   }
 
   /** Returns the last run; null if there is none. @throws ScriptError for other content. */
@@ -63,25 +53,4 @@ export class RunRecord {
       throw error;
     }
   }
-}
-
-function parseRun(text: string): Run | null {
-  try {
-    const { id, token, startedAt, endedAt, exitCode } = JSON.parse(text) as Record<string, unknown>;
-    if (typeof id !== "string" || typeof token !== "string" || !isTime(startedAt)) return null;
-    const start = { id, token, startedAt };
-    if (endedAt === null && exitCode === null) return { ...start, endedAt, exitCode };
-    return isTime(endedAt) && isExitCode(exitCode) ? { ...start, endedAt, exitCode } : null;
-  } catch {
-    // The text is no JSON, or no object.
-    return null;
-  }
-}
-
-function isTime(value: unknown): value is string {
-  return typeof value === "string" && /^[\d-]+T[\d:.]+Z$/u.test(value);
-}
-
-function isExitCode(value: unknown): value is number {
-  return typeof value === "number" && Number.isInteger(value) && value >= 0 && value <= 255;
 }

@@ -12,11 +12,14 @@ interface GroupLayout {
   readonly writesId: boolean;
 }
 
+/** Is in the name of each member of kazoo's `Party`. */
+export const PARTY_MARK = "__party__";
+
 export const groupLayouts: Readonly<Record<GroupLayoutName, GroupLayout>> = {
   curator: { nameOf: (id) => id, idOf: (name) => name, writesId: false },
   kazoo: {
-    nameOf: () => `${randomHex()}__party__`,
-    idOf: (name, data) => (name.includes("__party__") ? data.toString("utf8") : null),
+    nameOf: () => `${randomHex()}${PARTY_MARK}`,
+    idOf: (name, data) => (name.includes(PARTY_MARK) ? data.toString("utf8") : null),
     writesId: true,
   },
   "kazoo-shallow": {

@@ -20,7 +20,8 @@ export interface Layout {
 export type LockLayoutName = "curator" | "kazoo";
 
 const READ_OR_WRITE = "__(?:READ|WRIT)__";
-const SEQUENCE = /\d{10}$/u;
+/** Matches the name of a sequential node. */
+export const SEQUENCE = /\d{10}$/u;
 /** The highest sequence number, and the negative ones that follow it. */
 const USED_UP = /(?:2147483647|[-_]-\d{9,10})$/u;
 
@@ -44,6 +45,11 @@ export const writeLayouts: Readonly<Record<LockLayoutName, Layout>> = {
   curator: curatorLayout("__WRIT__", READ_OR_WRITE),
   kazoo: lockLayouts.kazoo,
 };
+
+/** Whether a contender of a read-write lock, in any layout, is a writer. */
+export function isWriter(child: string): boolean {
+  return Object.values(readLayouts).some(({ yieldsTo }) => yieldsTo(child));
+}
 
 /** The nodes of Curator's `LeaderLatch`. */
 export const latchLayout: Layout = curatorLayout("latch-");
@@ -97,6 +103,6 @@ function kazooLayout(name: string, others: RegExp): Layout {
 }
 
 /** Returns the place of a contender in the queue, as text that can be compared. */
-function orderOf(child: string): string {
+export function orderOf(child: string): string {
   return child.slice(-10);
 }

@@ -14,30 +14,8 @@ import { catchUp, childrenOf } from "../nodes.ts";
 import { hasCode, inAnySession, optionsOf, pause } from "../patience.ts";
 import { runWhileHeld } from "./run-while-held.ts";
 import type { HeldWork } from "./run-while-held.ts";
+import { semaphoreLayouts } from "./semaphore-layouts.ts";
 import { untilWoken } from "../wake-up.ts";
-
-/** The nodes of a semaphore. */
-interface Layout {
-  /** Returns the path of the lock. */
-  readonly turns: (path: string) => string;
-  /** Returns the folder whose children are the permits in use. */
-  readonly permits: (path: string) => string;
-  /** Returns the name of a permit that is taken with the lock's node `turn`. */
-  readonly nameOf: (turn: string) => string;
-}
-
-const layouts: Readonly<Record<LockLayoutName, Layout>> = {
-  curator: {
-    turns: (path) => joinPath(path, "locks"),
-    permits: (path) => joinPath(path, "leases"),
-    nameOf: (turn) => `_c_${crypto.randomUUID()}-lease-${turn.slice(-10)}`,
-  },
-  kazoo: {
-    turns: (path) => `${path}-__lock__`,
-    permits: (path) => path,
-    nameOf: () => crypto.randomUUID().replaceAll("-", ""),
-  },
-};
 
 /** A semaphore. All who use its path must use the same limit. */
 export class Semaphore {
@@ -55,11 +33,11 @@ export class Semaphore {
     }
     const { id = "", layout = "curator" } = options;
     this.#client = client;
-    this.#permits = layouts[layout].permits(path);
+    this.#permits = semaphoreLayouts[layout].permits(path);
     this.#limit = limit;
     this.#id = id;
     this.#layout = layout;
-    this.#turns = new Lock(client, layouts[layout].turns(path), { id, layout });
+    this.#turns = new Lock(client, semaphoreLayouts[layout].turns(path), { id, layout });
   }
 
   /**
@@ -155,7 +133,7 @@ export class Semaphore {
 
   /** Takes a permit with the lock `turn`; returns null when the lock was lost. */
   async #take(turn: Hold, signal: AbortSignal | undefined): Promise<Hold | null> {
-    const name = layouts[this.#layout].nameOf(turn.path);
+    const name = semaphoreLayouts[this.#layout].nameOf(turn.path);
     const path = joinPath(this.#permits, name);
     let permit: Hold | null = null;
     try {

@@ -9,6 +9,7 @@ import type { EnsembleClient, RequestOptions, TransactionOp } from "../../client
 import { commitOnce } from "../commit-once.ts";
 import { Hold } from "../hold.ts";
 import { hasCode, inAnySession, isRenewal, optionsOf, pause } from "../patience.ts";
+import { TICKET_PREFIX } from "./queue-layouts.ts";
 import type { QueueLayout } from "./queue-layouts.ts";
 
 /** Where the nodes of a queue are. */
@@ -82,7 +83,7 @@ class Claim {
     this.#name = name;
     this.#item = joinPath(place.items, name);
     this.#claim = joinPath(place.claims, name);
-    this.#ticket = joinPath(place.claims, `ticket-${crypto.randomUUID()}`);
+    this.#ticket = joinPath(place.claims, TICKET_PREFIX + crypto.randomUUID());
   }
 
   async take(signal: AbortSignal | undefined): Promise<QueueItem | null> {

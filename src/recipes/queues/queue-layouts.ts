@@ -25,6 +25,9 @@ export interface QueueLayout {
   readonly decode: (data: Buffer) => Buffer[] | null;
 }
 
+/** Begins the name of the node that a consumer keeps beside its claim. */
+export const TICKET_PREFIX = "ticket-";
+
 /** Curator's frames: a version, then a mark and a length before each message, then an end mark. */
 const FRAMES_VERSION = Buffer.of(0, 1, 0, 1);
 const MESSAGE_MARK = 1;

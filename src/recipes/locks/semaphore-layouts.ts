@@ -1,0 +1,29 @@
+/** The nodes of semaphores as Curator and kazoo write them. */
+import { joinPath } from "../../client/index.ts";
+import type { LockLayoutName } from "./lock-layouts.ts";
+
+/** The nodes of a semaphore. */
+interface Layout {
+  /** Returns the path of the lock. */
+  readonly turns: (path: string) => string;
+  /** Returns the folder whose children are the permits in use. */
+  readonly permits: (path: string) => string;
+  /** Returns the name of a permit that is taken with the lock's node `turn`. */
+  readonly nameOf: (turn: string) => string;
+}
+
+/** Matches the permits of Curator's layout. */
+export const PERMIT_NAME = /lease-\d{10}$/u;
+
+export const semaphoreLayouts: Readonly<Record<LockLayoutName, Layout>> = {
+  curator: {
+    turns: (path) => joinPath(path, "locks"),
+    permits: (path) => joinPath(path, "leases"),
+    nameOf: (turn) => `_c_${crypto.randomUUID()}-lease-${turn.slice(-10)}`,
+  },
+  kazoo: {
+    turns: (path) => `${path}-__lock__`,
+    permits: (path) => path,
+    nameOf: () => crypto.randomUUID().replaceAll("-", ""),
+  },
+};

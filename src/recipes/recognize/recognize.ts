@@ -1,0 +1,159 @@
+/**
+ * Recognises a recipe by the names of its nodes, with a few reads however many nodes it has. A plain
+ * barrier and a counter are single nodes like any other, so they cannot be recognised.
+ */
+import { joinPath } from "../../client/index.ts";
+import { baseName } from "../../wire/index.ts";
+import { READY } from "../double-barrier.ts";
+import { PARTY_MARK } from "../groups/group-layouts.ts";
+import {
+  SEQUENCE,
+  isWriter,
+  latchLayout,
+  lockLayouts,
+  writeLayouts,
+} from "../locks/lock-layouts.ts";
+import { PERMIT_NAME, semaphoreLayouts } from "../locks/semaphore-layouts.ts";
+import { TICKET_PREFIX, queueLayouts } from "../queues/queue-layouts.ts";
+import type { QueueLayoutName } from "../queues/queue-layouts.ts";
+import { RUN_NODES, parseRun } from "../run-format.ts";
+import type { NodeReader, Shape } from "./shape.ts";
+
+/** A node with its sorted children. */
+interface Look {
+  readonly reader: NodeReader;
+  readonly path: string;
+  readonly names: readonly string[];
+}
+
+const RANDOM_NAME = /^[\da-f]{8}(?:-?[\da-f]{4}){3}-?[\da-f]{12}$/u;
+
+const lockShapes = [
+  { layout: latchLayout, kind: "election", library: "Curator", doubt: null },
+  { layout: writeLayouts.curator, kind: "readWriteLock", library: "Curator", doubt: null },
+  {
+    layout: lockLayouts.curator,
+    kind: "lock",
+    library: "Curator",
+    doubt: "An election with Curator's LeaderSelector has the same nodes. The holder leads then.",
+  },
+  {
+    layout: lockLayouts.kazoo,
+    kind: "lock",
+    library: "kazoo",
+    doubt: "An election of kazoo has the same nodes, and so has a read-write lock without readers.",
+  },
+] as const;
+
+/** Returns the recipe at `path`, whose sorted children are `names`; null if there is none. */
+export async function recognize(
+  reader: NodeReader,
+  path: string,
+  names: readonly string[],
+): Promise<Shape | null> {
+  // The lock of kazoo's semaphore lies beside it, and is no recipe of its own.
+  if (path.endsWith(semaphoreLayouts.kazoo.turns(""))) return null;
+  const look = { reader, path, names };
+  for (const rule of [asSemaphore, asLockingQueue, asRunOnce, asLock, asQueue, asGroup]) {
+    const shape = await rule(look);
+    if (shape !== null) return shape;
+  }
+  return null;
+}
+
+/** Whether a child of a recipe's path belongs to the recipe, so that no other can be below it. */
+export function isPartOf({ kind, path, folder }: Shape, name: string): boolean {
+  if (kind === "group") return false;
+  return folder !== path || kind === "semaphore" || kind === "doubleBarrier" || SEQUENCE.test(name);
+}
+
+async function asSemaphore({ reader, path, names }: Look): Promise<Shape | null> {
+  const found = { kind: "semaphore", path, doubt: null } as const;
+  const { curator, kazoo } = semaphoreLayouts;
+  if (await reader.has(kazoo.turns(path))) {
+    return { ...found, library: "kazoo", folder: path, sideFolder: kazoo.turns(path) };
+  }
+  const [folder, sideFolder] = [curator.permits(path), curator.turns(path)];
+  if (!consistsOf(names, folder, sideFolder)) return null;
+  const [permit = ""] = await reader.children(folder);
+  return PERMIT_NAME.test(permit) ? { ...found, library: "Curator", folder, sideFolder } : null;
+}
+
+async function asLockingQueue({ reader, path, names }: Look): Promise<Shape | null> {
+  const { folders, prefix } = queueLayouts.kazoo;
+  if (!consistsOf(names, ...folders(path))) return null;
+  const [item] = await reader.children(folders(path)[0]);
+  const isQueue = item === undefined ? names.length === 2 : item.startsWith(prefix);
+  return isQueue ? queueShape(path, "kazoo") : null;
+}
+
+async function asRunOnce({ reader, path, names }: Look): Promise<Shape | null> {
+  const [record, folder] = [joinPath(path, RUN_NODES.record), joinPath(path, RUN_NODES.lock)];
+  if (!consistsOf(names, record, folder)) return null;
+  if (parseRun((await reader.data(record))?.toString() ?? "") === null) return null;
+  return { kind: "runOnce", path, library: null, doubt: null, folder };
+}
+
+async function asLock({ reader, path, names }: Look): Promise<Shape | null> {
+  const first = names.find((name) => SEQUENCE.test(name));
+  const found = lockShapes.find(({ layout }) => layout.names.test(first ?? ""));
+  if (first === undefined || found === undefined) return null;
+  if ((await reader.stat(joinPath(path, first)))?.ephemeralOwner === 0n) return null;
+  const { layout, ...shape } = { ...found, path, folder: path };
+  const isReader = (name: string): boolean => layout.names.test(name) && !isWriter(name);
+  const hasReaders = shape.library === "kazoo" && names.some(isReader);
+  return hasReaders ? { ...shape, kind: "readWriteLock", doubt: null } : shape;
+}
+
+async function asQueue({ reader, path, names }: Look): Promise<Shape | null> {
+  const first = names.find((name) => SEQUENCE.test(name));
+  if (first === undefined) {
+    // Only the folder of its claims shows an empty queue.
+    const empty = queueShape(path, "curator");
+    const isQueue = names.length === 0 && (await reader.has(queueLayouts.curator.folders(path)[1]));
+    return isQueue ? { ...empty, library: null } : null;
+  }
+  const layout = queueLayoutOf(first);
+  if (layout === undefined) return null;
+  // A claim has the name of its item, but is ephemeral.
+  const owner = (await reader.stat(joinPath(path, first)))?.ephemeralOwner ?? 0n;
+  return owner === 0n ? queueShape(path, layout) : null;
+}
+
+async function asGroup({ reader, path, names }: Look): Promise<Shape | null> {
+  const members = names.filter((name) => name !== READY);
+  const samples = [...new Set([members[0], members.at(-1)])].flatMap((name) => name ?? []);
+  const isClaim = (name: string): boolean => {
+    return name.startsWith(TICKET_PREFIX) || (SEQUENCE.test(name) && !!queueLayoutOf(name));
+  };
+  if (samples.length === 0 || samples.some(isClaim)) return null;
+  for (const name of samples) {
+    const stat = await reader.stat(joinPath(path, name));
+    if (stat === null || stat.ephemeralOwner === 0n) return null;
+  }
+  const group = { kind: "group", path, folder: path, library: null, doubt: null } as const;
+  if (samples.every((name) => name.includes(PARTY_MARK))) return { ...group, library: "kazoo" };
+  if (!samples.every((name) => RANDOM_NAME.test(name))) {
+    return { ...group, doubt: "Any folder of ephemeral nodes looks like a group." };
+  }
+  if (members.length < names.length) return { ...group, kind: "doubleBarrier" };
+  return { ...group, doubt: "A double barrier that still waits for members has the same nodes." };
+}
+
+/** Returns the layout of a queue that keeps an item of this name directly below its path. */
+function queueLayoutOf(name: string): QueueLayoutName | undefined {
+  const layouts = ["curator", "curator-simple", "kazoo-simple"] as const;
+  return layouts.find((layout) => name.startsWith(queueLayouts[layout].prefix));
+}
+
+function queueShape(path: string, queueLayout: QueueLayoutName): Shape {
+  const [folder, sideFolder] = queueLayouts[queueLayout].folders(path);
+  const library = queueLayout.startsWith("kazoo") ? "kazoo" : "Curator";
+  return { kind: "queue", path, library, doubt: null, folder, sideFolder, queueLayout };
+}
+
+/** Whether the children are the node `needed`, and at most the node `optional` besides. */
+function consistsOf(names: readonly string[], needed: string, optional: string): boolean {
+  const own = [baseName(needed), baseName(optional)];
+  return names.every((name) => own.includes(name)) && names.includes(baseName(needed));
+}
