@@ -1,4 +1,4 @@
-/** Defines `ensemble console`. */
+/** The command line of `ensemble console`. */
 import { Option } from "commander";
 import type { Command } from "commander";
 import { addServerOptions } from "./access/server-options.ts";

@@ -4,6 +4,7 @@ import { backupHandlers } from "./backups/backup-handlers.ts";
 import { clientHandlers } from "./clients/client-handlers.ts";
 import type { Handlers } from "./handler.ts";
 import { overviewHandlers } from "./overview/overview-handlers.ts";
+import { recipeHandlers } from "./recipes/recipe-handlers.ts";
 import { settingHandlers } from "./settings/setting-handlers.ts";
 import { treeHandlers } from "./tree/tree-handlers.ts";
 
@@ -14,4 +15,5 @@ export const handlers: Handlers<AllCalls> = {
   ...clientHandlers,
   ...backupHandlers,
   ...settingHandlers,
+  ...recipeHandlers,
 };

@@ -70,8 +70,8 @@ export async function* scanSubtree(
 }
 
 /**
- * Deletes the nodes in this order, in transactions of at most `batchMax`. Yields their number so far
- * after each. Nodes that are gone already count too.
+ * Deletes the nodes in this order, in transactions of at most `batchMax`. Yields their number so
+ * far after each. Nodes that are gone already count too.
  */
 export async function* deleteInBatches(
   client: EnsembleClient,

@@ -3,6 +3,7 @@ import { backupCalls } from "./backups.ts";
 import { clientCalls } from "./clients.ts";
 import { importCalls } from "./imports.ts";
 import { overviewCalls } from "./overview.ts";
+import { recipeCalls } from "./recipes.ts";
 import { sessionCalls } from "./session.ts";
 import { settingCalls } from "./settings.ts";
 import { treeCalls } from "./tree.ts";
@@ -15,6 +16,7 @@ export const calls = {
   ...backupCalls,
   ...importCalls,
   ...settingCalls,
+  ...recipeCalls,
 };
 
 export type AllCalls = typeof calls;

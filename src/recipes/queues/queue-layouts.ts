@@ -25,6 +25,8 @@ export interface QueueLayout {
   readonly decode: (data: Buffer) => Buffer[] | null;
 }
 
+/** Follows the path of a queue in the usual folder of its claims. */
+export const CLAIMS_ENDING = "-claims";
 /** Begins the name of the node that a consumer keeps beside its claim. */
 export const TICKET_PREFIX = "ticket-";
 
@@ -37,7 +39,7 @@ const FRAME_HEADER_BYTES = 5;
 const DELAY_MS_MAX = 10 * 365 * 86_400_000;
 
 const simple = {
-  folders: (path) => [path, `${path}-claims`],
+  folders: (path) => [path, path + CLAIMS_ENDING],
   encode: (messages) => Buffer.concat(messages),
   decode: (data) => [data],
 } satisfies Partial<QueueLayout>;

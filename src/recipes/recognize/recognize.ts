@@ -1,6 +1,6 @@
 /**
- * Recognises a recipe by the names of its nodes, with a few reads however many nodes it has. A plain
- * barrier and a counter are single nodes like any other, so they cannot be recognised.
+ * Recognises a recipe by the names of its nodes, with a few reads however many nodes it has. A
+ * plain barrier and a counter are single nodes like any other, so they cannot be recognised.
  */
 import { joinPath } from "../../client/index.ts";
 import { baseName } from "../../wire/index.ts";
@@ -14,7 +14,7 @@ import {
   writeLayouts,
 } from "../locks/lock-layouts.ts";
 import { PERMIT_NAME, semaphoreLayouts } from "../locks/semaphore-layouts.ts";
-import { TICKET_PREFIX, queueLayouts } from "../queues/queue-layouts.ts";
+import { CLAIMS_ENDING, TICKET_PREFIX, queueLayouts } from "../queues/queue-layouts.ts";
 import type { QueueLayoutName } from "../queues/queue-layouts.ts";
 import { RUN_NODES, parseRun } from "../run-format.ts";
 import type { NodeReader, Shape } from "./shape.ts";
@@ -109,15 +109,15 @@ async function asQueue({ reader, path, names }: Look): Promise<Shape | null> {
   const first = names.find((name) => SEQUENCE.test(name));
   if (first === undefined) {
     // Only the folder of its claims shows an empty queue.
-    const empty = queueShape(path, "curator");
-    const isQueue = names.length === 0 && (await reader.has(queueLayouts.curator.folders(path)[1]));
-    return isQueue ? { ...empty, library: null } : null;
+    const isQueue = names.length === 0 && (await reader.has(path + CLAIMS_ENDING));
+    return isQueue ? { ...queueShape(path, "curator"), library: null } : null;
   }
   const layout = queueLayoutOf(first);
   if (layout === undefined) return null;
-  // A claim has the name of its item, but is ephemeral.
-  const owner = (await reader.stat(joinPath(path, first)))?.ephemeralOwner ?? 0n;
-  return owner === 0n ? queueShape(path, layout) : null;
+  // A claim has the name of its item, but is ephemeral. In a busy queue, either may be gone.
+  const stat = await reader.stat(joinPath(path, first));
+  const isClaim = stat === null ? path.endsWith(CLAIMS_ENDING) : stat.ephemeralOwner !== 0n;
+  return isClaim ? null : queueShape(path, layout);
 }
 
 async function asGroup({ reader, path, names }: Look): Promise<Shape | null> {

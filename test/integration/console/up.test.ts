@@ -61,11 +61,16 @@ describe.skipIf(!existsSync("/proc/self/status"))("the console of ensemble up", 
 
     const site = new ConsoleAddress(address);
     const client = await connect(`127.0.0.1:${first!.port}`);
+    // From now on, only the operator has any right.
     const acl = [{ perms: Perms.all, id: { scheme: "ip", id: "192.0.2.1" } }];
-    await client.create("/closed", "", { acl });
+    await client.setAcl("/", acl);
     await client.close();
     const value = { encoding: "text", content: "new" } as const;
-    await site.call("createNode", { path: "/closed/a", value, isSequential: false, isOpen: true });
+    await site.call("createNode", { path: "/a", value, isSequential: false, isOpen: true });
+    const shown = async () => (await site.first("overview", { events: 0 })).handOver;
+    const choice = { leader: 1, targets: [{ id: 2, hindrance: null }] };
+    await expect.poll(shown, { timeout: 60_000 }).toEqual(choice);
+    expect(await site.call("handOver", { leader: 1, target: 2 })).toEqual({ leader: 2 });
 
     const pid = consolePidOf(run);
     expect(readProcess(pid, "cmdline") + readProcess(pid, "environ")).not.toContain(site.token);
@@ -73,11 +78,11 @@ describe.skipIf(!existsSync("/proc/self/status"))("the console of ensemble up", 
     expect(await run.exit).toBe(0);
     expect(run.output).not.toContain("The console");
     expect(readProcess(pid, "cmdline")).toBe("");
-    expect(JSON.parse(readFileSync(join(data, "web-console.log"), "utf8"))).toMatchObject({
-      message: "Change made",
-      ensemble: "default/demo",
-      path: "/closed/a",
-    });
+    const log = readFileSync(join(data, "web-console.log"), "utf8").trim().split("\n");
+    expect(log.map((line): unknown => JSON.parse(line))).toMatchObject([
+      { message: "Change made", ensemble: "default/demo", path: "/a" },
+      { message: "Change made", call: "handOver" },
+    ]);
     for (const file of readdirSync(data, { recursive: true, withFileTypes: true })) {
       if (!file.isFile()) continue;
       expect(readFileSync(join(file.parentPath, file.name)).includes(site.token)).toBe(false);

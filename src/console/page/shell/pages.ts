@@ -3,6 +3,7 @@ import type { JSX } from "preact";
 import { BackupsPage } from "../backups/backups-page.tsx";
 import { ClientsPage } from "../clients/clients-page.tsx";
 import type { Route } from "../kit/address.ts";
+import { LocksPage } from "../locks/locks-page.tsx";
 import { OverviewPage } from "../overview/overview-page.tsx";
 import { SettingsPage } from "../settings/settings-page.tsx";
 import { TreePage } from "../tree/tree-page.tsx";
@@ -18,6 +19,7 @@ export const pages: readonly Page[] = [
   { name: "", title: "Overview", View: OverviewPage },
   { name: "tree", title: "Tree", View: TreePage },
   { name: "clients", title: "Clients", View: ClientsPage },
+  { name: "locks", title: "Locks and queues", View: LocksPage },
   { name: "backups", title: "Backups", View: BackupsPage },
   { name: "settings", title: "Settings", View: SettingsPage },
 ];

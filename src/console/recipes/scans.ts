@@ -1,0 +1,68 @@
+/** Shares the scans for recipes among all users, and repeats a scan while a page shows it. */
+import type { EnsembleClient } from "../../client/index.ts";
+import { hasCode } from "../../recipes/index.ts";
+import type { Site } from "../site.ts";
+import { Scan } from "./scan.ts";
+
+/** A scan is repeated after so many times as long as it took, and not before the least pause. */
+const PAUSE_FACTOR = 10;
+const PAUSE_MS_MIN = 3000;
+/** A scan ends when no page has asked for it for this long. */
+const UNWANTED_MS = 5000;
+/** The scans that were asked for longest ago make room. */
+const ROOTS_MAX = 20;
+
+interface Search {
+  /** The first scan while it runs; afterwards the last complete one. */
+  shown: Scan;
+  askedMs: number;
+  /** Infinite while a scan runs. */
+  nextMs: number;
+  failure: { readonly error: unknown } | null;
+}
+
+export class Scans {
+  readonly #site: Site;
+  /** The one that was asked for last comes last. */
+  readonly #byRoot = new Map<string, Search>();
+
+  constructor(site: Site) {
+    this.#site = site;
+  }
+
+  /** Returns what is known now, and starts a scan if one is due. @throws the last scan's error. */
+  get(client: EnsembleClient, root: string): Scan {
+    const nowMs = this.#nowMs();
+    const fresh = { shown: new Scan(root), askedMs: nowMs, nextMs: nowMs, failure: null };
+    const search: Search = this.#byRoot.get(root) ?? fresh;
+    this.#byRoot.delete(root);
+    if (search.failure !== null) throw search.failure.error;
+    this.#byRoot.set(root, search);
+    const [oldest = ""] = this.#byRoot.keys();
+    if (this.#byRoot.size > ROOTS_MAX) this.#byRoot.delete(oldest);
+    search.askedMs = nowMs;
+    if (nowMs >= search.nextMs) void this.#run(client, new Scan(root), search);
+    return search.shown;
+  }
+
+  async #run(client: EnsembleClient, scan: Scan, search: Search): Promise<void> {
+    const startMs = this.#nowMs();
+    search.nextMs = Infinity;
+    if (!search.shown.progress.isDone) search.shown = scan;
+    const isWanted = (): boolean => this.#nowMs() - search.askedMs < UNWANTED_MS;
+    try {
+      await scan.run(client, this.#site.options.clock, isWanted);
+    } catch (error) {
+      // The folder of a lock comes and goes.
+      if (isWanted() && !hasCode(error, "noNode")) search.failure = { error };
+    }
+    search.nextMs = this.#nowMs();
+    if (!scan.progress.isDone) return;
+    search.shown = scan;
+    search.nextMs += Math.max(PAUSE_MS_MIN, (search.nextMs - startMs) * PAUSE_FACTOR);
+  }
+
+  #nowMs(): number {
+    return this.#site.options.clock.monotonicMs();
+  }
+}
