@@ -115,6 +115,8 @@ test("the console notes only what the members do not tell themselves", () => {
   const seen = ["Server 1: not running", "Server 2 leads", "Server 3 is back"];
   expect(texts(before, now)).toEqual([...seen, "Server 3: has no leader"]);
   expect(texts(before, now, "zk1", "zk2")).toEqual([seen[0], seen[2]]);
+  const twins = statusOf({ name: "host" }, { name: "host", role: null, problem: "noAddress" });
+  expect(texts(twins, twins)).toEqual([]);
   expect(texts(statusOf({}), statusOf({ problem: "behind" }))).toEqual([]);
   expect(texts(statusOf({}), statusOf({}, { votes: false }))).toEqual([
     "The members have changed: voters 1; observers 2",

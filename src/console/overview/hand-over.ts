@@ -1,4 +1,5 @@
 /** Finds the members that can take over the leadership, and hands it over. */
+import { assertDefined } from "../../base/index.ts";
 import { adminOf, describeProblem, reportOf } from "../../survey/index.ts";
 import type { AdminAddress, AskOptions } from "../../survey/index.ts";
 import { postAdmin } from "../admin-access.ts";
@@ -56,7 +57,8 @@ function findAdmin(sight: Sight, leader: number, options: AskOptions): AdminAddr
   if (offer.leader !== leader) {
     throw new ConsoleError("conflict", `Server ${offer.leader} leads now, not server ${leader}`);
   }
-  // The offer exists only if this member has answered at its admin port.
-  const look = sight.looks.find(({ member }) => member.id === leader)!;
-  return adminOf(look.member, reportOf(look)!, options)!;
+  const look = sight.looks.find(({ member }) => member.id === leader);
+  const report = reportOf(look);
+  const admin = look && report && adminOf(look.member, report, options);
+  return assertDefined(admin, "A leader with an offer has an admin port");
 }

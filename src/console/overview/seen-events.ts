@@ -29,7 +29,9 @@ export function* compareLooks(
   const [was, is] = [wordList(before), wordList(now)];
   if (tellers.size === 0 && was !== null && is !== null && was[1] !== is[1]) yield is;
   for (const member of now.members) {
-    const earlier = before.members.find(({ name }) => name === member.name);
+    // Members without a client port may have the same name.
+    const named = before.members.filter(({ name }) => name === member.name);
+    const earlier = named.find(({ id }) => id === member.id) ?? named[0];
     if (earlier !== undefined) yield* compareMember(earlier, member, tellers.has(member.name));
   }
   if (now.state === before.state) return;
@@ -58,6 +60,7 @@ function epochOf({ zxid }: MemberStatus): bigint {
 function wordList({ members }: Status): Wording | null {
   if (members.some(({ id }) => id === null)) return null;
   const listed = members.filter(({ problem }) => problem !== "notMember");
-  const idsOf = (votes: boolean) => listed.flatMap((it) => (it.votes === votes ? it.id! : []));
+  const idsOf = (votes: boolean) =>
+    listed.flatMap((it) => (it.votes === votes ? (it.id ?? []) : []));
   return wordMembers(idsOf(true), idsOf(false));
 }

@@ -68,6 +68,10 @@ export class EventRing {
     this.#isServing = serving;
   }
 
+  addLoss({ sid, cause }: PeerEvent & { kind: "learner-lost" }): void {
+    this.add({ kind: "learner_lost", learner_id: sid, cause: cause ?? "closed" });
+  }
+
   /** Returns the events with a higher id, the oldest first. */
   after(id: number): Entry[] {
     return this.#entries.slice().filter((entry) => entry.id > id);

@@ -294,8 +294,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     if (event.kind === "role") this.#changeRole(event);
     else if (event.kind === "learner-lost") {
       this.#options.logger.info("Learner is gone", { learner: event.sid });
-      const { sid, cause = "closed" } = event;
-      this.#options.events.add({ kind: "learner_lost", learner_id: sid, cause });
+      this.#options.events.addLoss(event);
     }
   }
 

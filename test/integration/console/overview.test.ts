@@ -137,7 +137,7 @@ describeInBrowser("the overview", () => {
   test("the leadership goes to the chosen member, after a confirmation", async () => {
     const leader = await ensemble.whenLed();
     const [other, target] = (await ensemble.followers()) as [number, number];
-    const page = await openPage(site, "/");
+    const page = await openPage(site, "/", { viewport: { width: 1280, height: 800 } });
     await page.getByRole("button", { name: "Hand over…" }).click();
     await page.getByRole("radio", { name: `Server ${target}` }).check();
     await expectAccessible(page);

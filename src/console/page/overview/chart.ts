@@ -17,13 +17,14 @@ export interface Chart {
 }
 
 const FONT = '11px system-ui, "Liberation Sans", sans-serif';
-const WHOLE_STEPS = [0, 1, 2, 3, 4, 5, 6].flatMap((power) => [1, 2, 5].map((n) => n * 10 ** power));
+/** The distances between marks that the labels can show exactly. */
+const VALUE_STEPS = [0.1, 1, 10, 100, 1e3, 1e4, 1e5, 1e6].flatMap((it) => [it, 2 * it, 5 * it]);
+const SECOND_STEPS = [5, 10, 15, 30, 60, 120, 300, 600];
 
-/** Draws into the `.overview-canvas` of a figure, in the colours of the figure's swatches. */
-export function createChart(figure: HTMLElement, options: ChartOptions): Chart {
-  const area = figure.querySelector<HTMLElement>(".overview-canvas")!;
+/** Draws into `area`, in the colours of the swatches of the figure around it. */
+export function createChart(area: HTMLElement, options: ChartOptions): Chart {
   const size = () => ({ width: area.clientWidth, height: area.clientHeight });
-  const plot = new uPlot({ ...size(), ...describeChart(figure, area, options) }, [[]], area);
+  const plot = new uPlot({ ...size(), ...describeChart(area, options) }, [[]], area);
   const redraw = (): void => plot.redraw(false);
   const resizes = new ResizeObserver(() => plot.setSize(size()));
   const themes = new MutationObserver(redraw);
@@ -47,18 +48,17 @@ export function createChart(figure: HTMLElement, options: ChartOptions): Chart {
 }
 
 function describeChart(
-  figure: HTMLElement,
   area: HTMLElement,
   { lines, format, isWhole, onPoint }: ChartOptions,
 ): Omit<uPlot.Options, "width" | "height"> {
   // A canvas knows no CSS variables, so each drawing reads the colours from the page.
-  const swatches = figure.getElementsByClassName("overview-swatch");
+  const swatches = area.closest("figure")?.getElementsByClassName("overview-swatch");
   const axis = { font: FONT, stroke: () => getComputedStyle(area).color, ticks: { show: false } };
   const grid = { width: 1, stroke: () => getComputedStyle(area).borderTopColor };
   // A single request must not look like a storm.
   const topMin = isWhole ? 10 : 1;
   const series = Array.from({ length: lines }, (_, index): uPlot.Series => {
-    const stroke = () => getComputedStyle(swatches[index] ?? area).color;
+    const stroke = () => getComputedStyle(swatches?.[index] ?? area).color;
     return { stroke, width: 1.5, points: { show: false, filter: lonely, size: 3, fill: stroke } };
   });
   return {
@@ -70,13 +70,20 @@ function describeChart(
     },
     series: [{}, ...series],
     axes: [
-      { ...axis, size: 22, space: 80, grid: { show: false }, values: formatTimes },
       {
         ...axis,
-        size: 52,
-        space: 28,
+        size: 22,
+        space: 72,
+        incrs: SECOND_STEPS,
+        grid: { show: false },
+        values: formatTimes,
+      },
+      {
+        ...axis,
+        size: 56,
+        space: 22,
         grid,
-        ...(isWhole && { incrs: WHOLE_STEPS }),
+        incrs: VALUE_STEPS,
         values: (_, marks) => marks.map((mark) => (mark === 0 ? "0" : format(mark))),
       },
     ],

@@ -35,7 +35,7 @@ export function MemberTable({ view }: { readonly view: OverviewView }): JSX.Elem
         </thead>
         <tbody>
           {view.members.map((member, index) => (
-            <Row key={member.name} member={member} index={index} />
+            <Row member={member} index={index} />
           ))}
         </tbody>
       </table>

@@ -45,7 +45,7 @@ export function PlotSection(props: Props): JSX.Element {
 }
 
 function Plot({ plots, members, figure, title, remark }: PlotProps): JSX.Element {
-  const frame = useRef<HTMLElement | null>(null);
+  const area = useRef<HTMLDivElement | null>(null);
   const [chart, setChart] = useState<Chart | "failed" | null>(null);
   const [pointed, setPointed] = useState<number | null>(null);
   const lines = plots.lines[figure];
@@ -54,7 +54,7 @@ function Plot({ plots, members, figure, title, remark }: PlotProps): JSX.Element
   useEffect(() => {
     const options = { lines: lines.length, format, isWhole: !isTime, onPoint: setPointed };
     const made = import("./chart.ts").then(
-      ({ createChart }) => frame.current && createChart(frame.current, options),
+      ({ createChart }) => area.current && createChart(area.current, options),
       () => "failed" as const,
     );
     void made.then(setChart);
@@ -70,7 +70,7 @@ function Plot({ plots, members, figure, title, remark }: PlotProps): JSX.Element
   const empty = isEmpty ? "Nothing measured in this time" : null;
   const notice = chart === "failed" ? "Reload the page to see the plot" : empty;
   return (
-    <figure ref={frame} aria-label={title}>
+    <figure aria-label={title}>
       <figcaption class="row">
         <h3>{title}</h3>
         <span class="weak grow">
@@ -81,7 +81,7 @@ function Plot({ plots, members, figure, title, remark }: PlotProps): JSX.Element
         </span>
       </figcaption>
       <div class="overview-area">
-        <div class="overview-canvas" aria-hidden="true" />
+        <div ref={area} class="overview-canvas" aria-hidden="true" />
         {notice !== null && <p class="unknown">{notice}</p>}
       </div>
       <ul class="overview-figures">
