@@ -8,6 +8,7 @@ import { ConfigError } from "./config-error.ts";
 import type { ConfigKey, ConfigKind } from "./keys/index.ts";
 import { findConfigKey } from "./keys/index.ts";
 import type { Property } from "./properties.ts";
+import { showEntry } from "./shown-entries.ts";
 
 const INTEGER_MAX = 0x7fffffff;
 
@@ -162,8 +163,9 @@ export class ConfigValues {
     const property = this.#entries.get(name);
     const misspelt = this.#misspelt.get(name);
     if (property !== undefined) {
-      const found = property.value;
-      const hint = /\s[#!]/u.test(found) ? " (a comment takes a line of its own)" : "";
+      // After a reload, the message goes to the caller and into the audit log.
+      const found = property.value === "" ? "" : showEntry(property)[1];
+      const hint = /\s[#!]/u.test(property.value) ? " (a comment takes a line of its own)" : "";
       return new ConfigError({ ...this.placeOf(property), expected: expected + hint, found });
     }
     if (misspelt === undefined) return new ConfigError({ file: this.#file, key: name, expected });

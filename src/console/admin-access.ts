@@ -1,4 +1,4 @@
-/** Runs the admin commands that need the rights of the root node, with the console's credentials. */
+/** Runs admin commands that need the rights of the root node, with the console's credentials. */
 import { formatServer } from "../client/index.ts";
 import type { ClientOptions } from "../client/index.ts";
 import { askAdmin } from "../survey/index.ts";

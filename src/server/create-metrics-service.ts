@@ -73,7 +73,7 @@ function readGauges(parts: ServerParts): ServerGauges {
     ephemerals: tree.ephemeralCount,
     dataBytes: tree.approximateDataBytes,
     globalSessions: tree.globalSessions.size,
-    localSessions: processor.localSessionCount,
+    localSessions: processor.sessions.localCount,
     isStandalone: !config.replicated,
     quorumSize:
       config.replicated && !processor.isReadOnly

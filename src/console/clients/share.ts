@@ -7,7 +7,7 @@ export interface Share {
   readonly connected: number;
   readonly matching: number;
   readonly manyWatches: number;
-  /** The ensemble's sessions that are not connected here; null if the server does not count them. */
+  /** The ensemble's sessions that are not connected here; null if they are not counted. */
   readonly otherCount: number | null;
   readonly localCount: number;
   /** Lists sessions that are not connected here; null if the server cannot. */

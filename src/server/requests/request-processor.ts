@@ -167,10 +167,6 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     return this.#parts().leadership;
   }
 
-  get localSessionCount(): number {
-    return this.sessions.localCount;
-  }
-
   get watches(): WatchTable {
     return this.#watches;
   }

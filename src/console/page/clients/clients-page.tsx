@@ -70,17 +70,7 @@ export function ClientsPage({ route }: { readonly route: Route }): JSX.Element {
           value={typed}
           onInput={setTyped}
         />
-        <label>
-          Sort by
-          <select
-            value={sort}
-            onChange={(event) => setSort(event.currentTarget.value as SessionOrder)}
-          >
-            {Object.entries(orders).map(([order, text]) => (
-              <option value={order}>{text}</option>
-            ))}
-          </select>
-        </label>
+        <SortField sort={sort} onSort={setSort} />
       </div>
       <Problem of={failure} />
       {view && failure && <p class="weak">The list below is the last one that arrived.</p>}
@@ -119,6 +109,25 @@ function useTypedFilter(filter: string): readonly [string, (text: string) => voi
     return () => clearTimeout(timer);
   }, [typed]);
   return [typed ?? filter, setTyped];
+}
+
+function SortField({
+  sort,
+  onSort,
+}: {
+  sort: SessionOrder;
+  onSort: (order: SessionOrder) => void;
+}): JSX.Element {
+  return (
+    <label>
+      Sort by
+      <select value={sort} onChange={(event) => onSort(event.currentTarget.value as SessionOrder)}>
+        {Object.entries(orders).map(([order, text]) => (
+          <option value={order}>{text}</option>
+        ))}
+      </select>
+    </label>
+  );
 }
 
 function Notices(props: { view: ClientsView; onShowWatchers: () => void }): JSX.Element {

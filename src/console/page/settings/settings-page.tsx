@@ -84,23 +84,7 @@ function Keys({ view }: { readonly view: SettingsView }): JSX.Element {
         </p>
       ))}
       <Gaps of={view.gaps} />
-      {shown.length > 0 && (
-        <table aria-label="Settings">
-          <thead>
-            <tr>
-              <th>Key</th>
-              <th>Value</th>
-              <th>Default</th>
-              <th>A change needs</th>
-            </tr>
-          </thead>
-          <tbody>
-            {shown.map((setting) => (
-              <SettingRow key={setting.key} setting={setting} all={view.servers} />
-            ))}
-          </tbody>
-        </table>
-      )}
+      {shown.length > 0 && <Table shown={shown} all={view.servers} />}
       <PageTurner
         skipped={skipped}
         shown={shown.length}
@@ -118,6 +102,26 @@ function Keys({ view }: { readonly view: SettingsView }): JSX.Element {
         </div>
       )}
     </section>
+  );
+}
+
+function Table({ shown, all }: { shown: readonly Setting[]; all: readonly string[] }): JSX.Element {
+  return (
+    <table aria-label="Settings">
+      <thead>
+        <tr>
+          <th>Key</th>
+          <th>Value</th>
+          <th>Default</th>
+          <th>A change needs</th>
+        </tr>
+      </thead>
+      <tbody>
+        {shown.map((setting) => (
+          <SettingRow key={setting.key} setting={setting} all={all} />
+        ))}
+      </tbody>
+    </table>
   );
 }
 
