@@ -55,6 +55,9 @@ export function memberLabels({ metadata }: Ensemble): Labels {
 /** Labels of the operator's own pods, in any namespace. */
 export const OPERATOR_LABELS: Labels = { "app.kubernetes.io/name": "ensemble-operator" };
 
+/** Labels of the console's pod, in any namespace. */
+export const CONSOLE_LABELS: Labels = { "app.kubernetes.io/name": "ensemble-console" };
+
 /** Returns the name of the Service that gives members their DNS names. */
 export function membersServiceName({ metadata }: Ensemble): string {
   return `${metadata.name}-members`;

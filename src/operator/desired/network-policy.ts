@@ -1,11 +1,19 @@
 /**
  * The NetworkPolicy that restricts connections to members. Only members may connect to the ports
  * between members, except while servers of another ensemble are imported. Archivers may follow them
- * like observers. The spec decides about clients and monitoring. The operator may connect from any
- * namespace, wherever it sends requests. Connections from members are not restricted.
+ * like observers. The spec decides about clients and monitoring. The operator and the console may
+ * connect from any namespace, wherever they send requests. Connections from members are not
+ * restricted.
  */
 import { observerPortOf } from "../member-settings.ts";
-import { CLIENT_PORT, MEMBER_PORTS, OPERATOR_LABELS, buildChild, memberLabels } from "./child.ts";
+import {
+  CLIENT_PORT,
+  CONSOLE_LABELS,
+  MEMBER_PORTS,
+  OPERATOR_LABELS,
+  buildChild,
+  memberLabels,
+} from "./child.ts";
 import { ARCHIVES_LABEL } from "./backup-pods.ts";
 import type { SpecObject, Owner } from "./child.ts";
 
@@ -23,6 +31,7 @@ export function buildNetworkPolicy(owner: Owner): SpecObject | null {
     podSelector: { matchLabels: { [ARCHIVES_LABEL]: ensemble.metadata.name } },
   };
   const operator = { namespaceSelector: {}, podSelector: { matchLabels: OPERATOR_LABELS } };
+  const webConsole = { namespaceSelector: {}, podSelector: { matchLabels: CONSOLE_LABELS } };
   return buildChild(owner, {
     apiVersion: "networking.k8s.io/v1",
     kind: "NetworkPolicy",
@@ -38,9 +47,9 @@ export function buildNetworkPolicy(owner: Owner): SpecObject | null {
             isImporting ? [] : [members, archivers],
           ),
           rule([MEMBER_PORTS.election], isImporting ? [] : [members]),
-          rule(clientPorts, orEverybody(networkPolicy.clients, operator, archivers)),
+          rule(clientPorts, orEverybody(networkPolicy.clients, operator, webConsole, archivers)),
           rule([MEMBER_PORTS.metrics], orEverybody(networkPolicy.monitoring, operator)),
-          rule([MEMBER_PORTS.admin], [operator]),
+          rule([MEMBER_PORTS.admin], [operator, webConsole]),
         ],
       },
     },

@@ -138,6 +138,11 @@ describe("buildNetworkPolicy()", () => {
     podSelector: { matchLabels: { "app.kubernetes.io/name": "ensemble-operator" } },
   };
 
+  const CONSOLE = {
+    namespaceSelector: {},
+    podSelector: { matchLabels: { "app.kubernetes.io/name": "ensemble-console" } },
+  };
+
   test("restricts incoming connections to the members' pods", () => {
     expect(buildNetworkPolicy(ownerWith())!.spec).toMatchObject({
       podSelector: { matchLabels: MEMBERS },
@@ -158,8 +163,8 @@ describe("buildNetworkPolicy()", () => {
     ]);
   });
 
-  test("lets only the operator connect to the admin port", () => {
-    expect(fromOf(8080)).toEqual([OPERATOR]);
+  test("lets only the operator and the console connect to the admin port", () => {
+    expect(fromOf(8080)).toEqual([OPERATOR, CONSOLE]);
   });
 
   test("lets everybody connect as a client, or only our own pods and the clients in the spec", () => {
@@ -168,7 +173,7 @@ describe("buildNetworkPolicy()", () => {
     const spec = { networkPolicy: { clients }, service: { client: { port: 2182 } } };
     // The port that pods declare, and those that members of the first version may use.
     for (const port of ["client", 2181, 2182]) {
-      expect(fromOf(port, spec)).toEqual([...clients, OPERATOR, ARCHIVERS]);
+      expect(fromOf(port, spec)).toEqual([...clients, OPERATOR, CONSOLE, ARCHIVERS]);
     }
   });
 
