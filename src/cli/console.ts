@@ -40,10 +40,16 @@ export function registerConsole(program: Command, deps: ConsoleDeps): void {
         await runConsoleForUp(flags, deps);
         return;
       }
+      if (flags.kubernetes === true) {
+        const { runClusterConsole } = await import("./kubectl/console/run-cluster-console.ts");
+        await runClusterConsole(flags, deps);
+        return;
+      }
       const { runConsole } = await import("./console/run-console.ts");
       await runConsole(flags, deps);
     },
   );
+  addKubernetesOptions(command);
   addExamples(
     command,
     ["console -s zk1:2181", "Look at an ensemble, and edit its nodes"],
@@ -60,4 +66,19 @@ function addArchiveOptions(command: Command): void {
   withRecipient(withIdentity(command))
     .option(...QUORUM_TLS_OPTION)
     .optionsGroup("");
+}
+
+/** The other options name one ensemble or one user, but this console has many of both. */
+function addKubernetesOptions(command: Command): void {
+  const shared = ["port", "host", "publicUrl", "readOnly", "values"];
+  const names = command.options.map((option) => option.attributeName());
+  const kubernetes = new Option("--kubernetes", "run in a pod, for users with Kubernetes tokens");
+  command
+    .optionsGroup("Kubernetes:")
+    .addOption(kubernetes.conflicts(names.filter((name) => !shared.includes(name))))
+    .addOption(
+      new Option("--namespace <name>", "show only this namespace; repeat it for several")
+        .argParser((name: string, before: string[] = []) => [...before, name])
+        .implies({ kubernetes: true }),
+    );
 }

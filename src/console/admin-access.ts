@@ -12,9 +12,7 @@ import type { Site } from "./site.ts";
 /** A leader gives up a hand-over after 5 s. */
 const CHANGE_MS_MAX = 15_000;
 
-export const NEEDS_ROOT =
-  "The console needs every permission on the root node for this. " +
-  "Give it such an identity with --auth-file, as a line digest:USER:PASSWORD";
+const ROOT_CURE = "Give it such an identity with --auth-file, as a line digest:USER:PASSWORD";
 
 const codesByStatus: Readonly<Record<number, FailureCode>> = {
   400: "badInput",
@@ -41,6 +39,7 @@ export async function postAdmin(
   const options = { method: "POST", timeoutMs: CHANGE_MS_MAX } as const;
   const answer = await askAsRoot(site, admin, `${command}?${query.toString()}`, options);
   if (answer.ok) return answer.value;
+  if (isRefusal(answer)) throw new ConsoleError("notAllowed", needsRoot(site));
   throw explainFailure(answer, admin);
 }
 
@@ -67,6 +66,11 @@ export async function askAsRoot(
   return answer;
 }
 
+/** Returns the reason for a refusal of the admin server, with the cure. */
+export function needsRoot({ options: { rootCure = ROOT_CURE } }: Site): string {
+  return `The console needs every permission on the root node for this. ${rootCure}`;
+}
+
 /** Returns `user:password` of the `digest` identities among a client's. */
 export function digestLogins(auth: NonNullable<ClientOptions["auth"]>): string[] {
   const digests = auth.filter(({ scheme }) => scheme === "digest");
@@ -79,7 +83,6 @@ function isRefusal(answer: Answer<AdminBody>): boolean {
 
 function explainFailure({ code, message, status }: Failure, admin: AdminAddress): ConsoleError {
   const server = `The admin server at ${formatServer(admin)}`;
-  if (code === "notAllowed") return new ConsoleError("notAllowed", NEEDS_ROOT);
   if (code === "notServing") return new ConsoleError("notServing", "This server does not serve");
   if (status !== undefined) return new ConsoleError(codesByStatus[status] ?? "failed", message);
   if (code === "badAnswer") {

@@ -1,14 +1,19 @@
 /** Decides who may see which ensemble. */
 import { createHash, timingSafeEqual } from "node:crypto";
-import type { Caller } from "./api/session.ts";
+import type { Unknown } from "./api/call.ts";
+import type { Caller, EnsembleChoice } from "./api/session.ts";
+import type { Backups } from "./backups/backups.ts";
 import { ConsoleError } from "./console-error.ts";
 import type { Site } from "./site.ts";
 
-export interface Gate {
+export interface TokenCheck {
   /** Tells the login page where a token comes from. */
   readonly hint: string;
   /** @throws ConsoleError `notLoggedIn` for a token that proves nobody. */
-  check(token: string): Promise<void>;
+  readonly check: (token: string) => Promise<void>;
+}
+
+export interface Gate extends TokenCheck {
   /**
    * Is asked at each call, and now and then during a stream.
    *
@@ -16,22 +21,34 @@ export interface Gate {
    * @throws ConsoleError `notLoggedIn`, `notAllowed` or `notFound`.
    */
   admit(token: string, key: string | null): Promise<Admission>;
+  /** Returns the ensembles that the caller may look at. A gate to one ensemble has no list. */
+  list?(token: string): Promise<EnsembleChoice>;
 }
 
 export interface Admission {
   readonly caller: Caller;
   readonly site: Site;
+  /** Replaces the site's backups where they depend on the caller's rights. */
+  readonly findBackups?: () => Promise<Backups | Unknown>;
+}
+
+/** Returns the check that accepts only this token. */
+export function acceptToken(token: string): TokenCheck {
+  const digestOf = (text: string): Buffer => createHash("sha256").update(text).digest();
+  return {
+    hint: "Open the address that the console printed at its start, or paste its token.",
+    async check(given) {
+      if (timingSafeEqual(digestOf(given), digestOf(token))) return;
+      throw new ConsoleError("notLoggedIn", "This is not the token of the running console");
+    },
+  };
 }
 
 /** Returns the gate to one ensemble for those who know the token. */
 export function createTokenGate(token: string, admission: Admission): Gate {
-  const digestOf = (text: string): Buffer => createHash("sha256").update(text).digest();
-  const check = async (given: string): Promise<void> => {
-    if (timingSafeEqual(digestOf(given), digestOf(token))) return;
-    throw new ConsoleError("notLoggedIn", "This is not the token of the running console");
-  };
+  const { hint, check } = acceptToken(token);
   return {
-    hint: "Open the address that the console printed at its start, or paste its token.",
+    hint,
     check,
     async admit(given, key) {
       await check(given);

@@ -21,6 +21,8 @@ export interface SiteOptions {
   readonly connect: () => Promise<EnsembleClient>;
   /** Returns `user:password` of each identity to try at an admin server that refuses `ip`. */
   readonly adminLogins?: () => Promise<readonly string[]>;
+  /** How to give the console such a login. @default the advice to use `--auth-file` */
+  readonly rootCure?: string;
   readonly clock: Clock;
   /** Or why there are none, and how to get some. @default the advice to name an archive */
   readonly backups?: Backups | Unknown;

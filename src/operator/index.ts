@@ -43,12 +43,24 @@ export { startOperator } from "./start-operator.ts";
 
 // For commands that look at an ensemble on Kubernetes, or prepare one.
 export { MOMENT_FIELDS } from "./api/backup-schemas.ts";
+export type { ScheduleStatus, StoreSpec } from "./api/backup-objects.ts";
 export type { Condition } from "./api/conditions.ts";
 export { findKeyProblems, isOperatorKey } from "./api/member-keys.ts";
 export { readStatus as readBackupStatus } from "./backup/backup-object.ts";
 export { BACKUP, RESTORE, SCHEDULE, STORE } from "./backup/resources.ts";
-export { ARCHIVES_LABEL, BACKUP_CONTAINER } from "./desired/backup-pods.ts";
-export { MEMBER_PORTS, OPERATOR_LABELS, memberLabels } from "./desired/child.ts";
+export {
+  ARCHIVES_LABEL,
+  BACKUP_CONTAINER,
+  backupLabels,
+  locationOf,
+} from "./desired/backup-pods.ts";
+export {
+  MEMBER_PORTS,
+  OPERATOR_LABELS,
+  memberLabels,
+  membersServiceName,
+} from "./desired/child.ts";
+export { archiverName } from "./desired/backup-children.ts";
 export { adminSecretName } from "./desired/identity.ts";
 export { memberHost, podName } from "./desired/member-names.ts";
 export { MEMBER_CONTAINER } from "./desired/pod-template.ts";

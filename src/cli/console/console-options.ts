@@ -25,6 +25,8 @@ export interface ConsoleFlags extends ServingFlags, MemberFlags {
   readonly recipient?: readonly string[];
   readonly quorumTls?: string;
   readonly forUp?: boolean;
+  readonly kubernetes?: boolean;
+  readonly namespace?: readonly string[];
 }
 
 export interface ConsoleDeps extends CommandDeps, Pick<ServeDeps, "createLogger"> {

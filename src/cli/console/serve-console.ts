@@ -2,7 +2,7 @@
 import { isIPv6 } from "node:net";
 import { errnoOf } from "../../base/index.ts";
 import { startConsole } from "../../console/index.ts";
-import type { Caller, Gate } from "../../console/index.ts";
+import type { Caller, Gate, Relay } from "../../console/index.ts";
 import type { Logger } from "../../observe/index.ts";
 import { wrongValue } from "../option-values.ts";
 import { CommandError } from "../output/command-error.ts";
@@ -10,7 +10,7 @@ import { CONSOLE_PORT } from "./console-options.ts";
 import type { ConsoleDeps, ServingFlags } from "./console-options.ts";
 
 export interface Serving {
-  readonly gate: Gate;
+  readonly gate: Gate | Relay;
   readonly logger: Logger;
   /** Gets the address of the page, once it can be opened. */
   readonly onListening: (url: URL) => void;
@@ -47,7 +47,7 @@ export function lacksByFlags({ readOnly, values }: ServingFlags): Caller["lacks"
 }
 
 function reachable(host: string): string {
-  if (host === "0.0.0.0" || host === "::") return "127.0.0.1";
+  if (["", "0.0.0.0", "::"].includes(host)) return "127.0.0.1";
   return isIPv6(host) ? `[${host}]` : host;
 }
 

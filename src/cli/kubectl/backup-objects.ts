@@ -60,7 +60,7 @@ export async function chooseStore(target: Target, given: string | undefined): Pr
   throw new CommandError("usage", `${place} has several stores. ${cure}`);
 }
 
-function specOf(object: KubeObject): Readonly<Record<string, unknown>> {
+export function specOf(object: KubeObject): Readonly<Record<string, unknown>> {
   return (object["spec"] ?? {}) as Readonly<Record<string, unknown>>;
 }
 
@@ -108,7 +108,10 @@ export function outcomeOf(object: KubeObject): Outcome {
 }
 
 /** Stops a command whose object nobody would carry out now, but somebody might much later. */
-export async function requireOperator(target: Target, deps: CommandDeps): Promise<void> {
+export async function requireOperator(
+  target: Target,
+  deps: Pick<CommandDeps, "clock">,
+): Promise<void> {
   const operator = await attempt(findOperator(target, deps.clock.wallMs()));
   if (operator instanceof CommandError || operator.isRunning !== false) return;
   throw new CommandError("notServing", `Nothing was created. ${operator.advice}`);

@@ -7,7 +7,7 @@ import { CommandError } from "../output/command-error.ts";
 export interface Call {
   readonly verb: "get" | "list" | "create" | "patch" | "delete";
   readonly type: ResourceType;
-  readonly subresource?: "log" | "portforward";
+  readonly subresource?: "log" | "portforward" | "exec" | "proxy";
   readonly name?: string;
   /** Absent for objects of the whole cluster. */
   readonly namespace?: string | undefined;

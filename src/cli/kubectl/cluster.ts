@@ -3,7 +3,7 @@
  * `CommandError` that names the missing right, object or connection.
  */
 import type { Readable } from "node:stream";
-import type { KubeConfig } from "@kubernetes/client-node";
+import { KubeConfig } from "@kubernetes/client-node";
 import { KubeClient, KubeConnection, POD, systemTimers } from "../../operator/index.ts";
 import type { KubeObject, Manifest, ResourceType } from "../../operator/index.ts";
 import type { Environment } from "../access/access-options.ts";
@@ -37,9 +37,15 @@ export class Cluster {
     if (!/^[a-z0-9-]{1,63}$/u.test(namespace)) {
       throw wrongValue("--namespace", namespace, "lower-case letters, digits and '-'");
     }
-    const connection = new KubeConnection(config, systemTimers);
-    const client = new KubeClient(connection, systemTimers, REQUEST_TIMEOUT_MS);
-    return new Cluster(config, namespace, client);
+    return new Cluster(config, namespace, clientOf(config));
+  }
+
+  /** Returns the same namespace with the rights of a bearer token, and with no others. */
+  as(token: string): Cluster {
+    const config = new KubeConfig();
+    const cluster = this.config.getCurrentCluster();
+    if (cluster !== null) config.loadFromClusterAndUser(cluster, { name: "caller", token });
+    return new Cluster(config, this.namespace, clientOf(config));
   }
 
   /** Returns another namespace of the same cluster. */
@@ -53,8 +59,25 @@ export class Cluster {
   }
 
   getNode(name: string): Promise<KubeObject> {
-    const call = { verb: "get", type: NODE, name, namespace: undefined } as const;
-    return this.explain(call, this.#client.get(NODE, { name }));
+    return this.getGlobal(NODE, name);
+  }
+
+  /** Returns an object that belongs to no namespace. */
+  getGlobal(type: ResourceType, name: string): Promise<KubeObject> {
+    const call = { verb: "get", type, name, namespace: undefined } as const;
+    return this.explain(call, this.#client.get(type, { name }));
+  }
+
+  /** Returns the objects of all namespaces. */
+  async listAll(type: ResourceType): Promise<readonly KubeObject[]> {
+    const call = { verb: "list", type, namespace: undefined } as const;
+    return (await this.explain(call, this.#client.list(type))).objects;
+  }
+
+  /** Asks a question such as a `TokenReview`, and returns the status of the answer. */
+  review(type: ResourceType, spec?: object): Promise<unknown> {
+    const call = { verb: "create", type, namespace: undefined } as const;
+    return this.explain(call, this.#client.review(type, spec));
   }
 
   /** Returns the objects that have all these labels. */
@@ -98,4 +121,8 @@ export class Cluster {
       throw explainFailure(error, { namespace: this.namespace, ...call }, server);
     }
   }
+}
+
+function clientOf(config: KubeConfig): KubeClient {
+  return new KubeClient(new KubeConnection(config, systemTimers), systemTimers, REQUEST_TIMEOUT_MS);
 }

@@ -1,11 +1,11 @@
 /** What all commands of `kubectl ensemble` have in common: the name, and kubectl's options. */
 import { Option } from "commander";
 import type { Command } from "commander";
+import type { ConsoleDeps } from "../console/console-options.ts";
 import { addExamples } from "../examples.ts";
 import type { Example } from "../examples.ts";
-import type { CommandDeps } from "../output/command-deps.ts";
 
-export interface KubectlDeps extends CommandDeps {
+export interface KubectlDeps extends ConsoleDeps {
   readonly version: string;
 }
 

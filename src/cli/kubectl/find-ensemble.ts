@@ -42,6 +42,10 @@ export async function readTarget(cluster: Cluster, name: string): Promise<Target
     if (object.code === "notServing") throw object;
     if (!(await namesOfPods(cluster)).includes(name)) throw await withOthers(object, cluster);
   }
+  return targetOf(cluster, name, object);
+}
+
+export function targetOf(cluster: Cluster, name: string, object: Target["object"]): Target {
   // The API server has checked the object. It may have fields of a later version.
   const { spec, status = null } = (
     object instanceof CommandError ? {} : object

@@ -29,7 +29,7 @@ export async function chooseOptions(
 /** Returns the members with their configuration. Servers without a pod have no address. */
 export async function findLiveMembers(
   { ensemble }: Target,
-  ports: MemberPorts,
+  ports: Pick<MemberPorts, "reach">,
   pods: readonly MemberPod[],
   options: LiveOptions,
 ): Promise<Members> {

@@ -1,6 +1,7 @@
 /** Defines the commands of `kubectl ensemble` that change nothing. */
 import { Option } from "commander";
 import { addAccessOptions } from "../access/access-options.ts";
+import { addConsoleOptions } from "../console/console-options.ts";
 import { addDoctorOptions } from "../doctor/doctor-options.ts";
 import { addOutputOptions } from "../output/output.ts";
 import type { Define } from "./define-command.ts";
@@ -18,6 +19,7 @@ export function defineLooking(define: Define): void {
     load: async () => (await import("./run-status.ts")).runStatus,
   }).option("-w, --watch", "keep looking, and print each change");
   addAccessOptions(addOutputOptions(status));
+  defineConsole(define);
   const doctor = define({
     name: "doctor",
     group: "Look:",
@@ -47,6 +49,21 @@ export function defineLooking(define: Define): void {
     .option("-o, --output <file>", "the new archive (default: NAME-report-TIME.tar.gz)")
     .option("--since <duration>", "the age of the oldest lines of logs", "24h");
   addAccessOptions(addOutputOptions(report));
+}
+
+function defineConsole(define: Define): void {
+  const command = define({
+    name: "console",
+    group: "Look:",
+    summary: "show an Ensemble in the browser, until Ctrl-C",
+    details: "It uses the chart's console if it can, and otherwise runs one on this machine.",
+    examples: [
+      ["three -n prod", "Print the address to open"],
+      ["three --read-only", "Only look"],
+    ],
+    load: async () => (await import("./console/run-console.ts")).runConsole,
+  }).option("--local", "run the console on this machine, also if the chart has one");
+  addAccessOptions(addConsoleOptions(command));
 }
 
 function defineLogs(define: Define): void {

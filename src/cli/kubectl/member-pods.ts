@@ -14,6 +14,7 @@ export interface MemberPod {
   readonly name: string;
   readonly uid: string;
   readonly node: string | null;
+  readonly ip: string | null;
   readonly clientPort: number;
   /** Whether the member's process runs. */
   readonly isRunning: boolean;
@@ -38,6 +39,7 @@ interface ContainerState {
 
 interface PodStatus extends Explained {
   readonly phase?: string;
+  readonly podIP?: string;
   readonly conditions?: readonly (Explained & { readonly type: string; readonly status: string })[];
   readonly containerStatuses?: readonly {
     readonly name: string;
@@ -70,6 +72,7 @@ export function readMemberPod(pod: KubeObject): MemberPod | null {
     name,
     uid,
     node: nodeName,
+    ip: status.podIP ?? null,
     clientPort: declaredPortOf(pod),
     isRunning: container?.state?.running !== undefined,
     isReady: conditionOf(status, "Ready")?.status === "True",

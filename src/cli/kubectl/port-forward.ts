@@ -11,7 +11,7 @@ import { KubeError, POD } from "../../operator/index.ts";
 import type { Cluster } from "./cluster.ts";
 
 /** The part of the library's WebSocket that is used. */
-interface Tunnel {
+export interface Tunnel {
   on(event: "close", listener: () => void): void;
   close(): void;
 }
@@ -56,7 +56,7 @@ async function openTunnel(
 }
 
 /** The library rejects with an event, whose message has the HTTP status. */
-function rethrow(event: unknown): never {
+export function rethrow(event: unknown): never {
   const { message = "no connection" } = event as { readonly message?: string };
   throw new KubeError(message.endsWith(": 403") ? "FORBIDDEN" : "UNEXPECTED_STATUS", message);
 }

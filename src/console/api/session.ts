@@ -13,6 +13,19 @@ export interface SessionView extends Caller {
   readonly ensemble: string;
 }
 
+/** The answer to `POST /api/ensembles`, where a console has several. */
+export interface EnsembleChoice {
+  readonly user: string;
+  readonly ensembles: readonly {
+    readonly namespace: string;
+    readonly name: string;
+    /** A word or two. */
+    readonly state: string;
+    readonly health: "good" | "warn" | "bad" | null;
+    readonly members: string;
+  }[];
+}
+
 export const sessionCalls = {
   session: { needs: "look", input: object({}), result: returns<SessionView>() },
 } satisfies Calls;

@@ -2,18 +2,27 @@
 import type { BackupsView } from "../api/backups.ts";
 import type { Unknown } from "../api/call.ts";
 import { ConsoleError } from "../console-error.ts";
-import type { Site } from "../site.ts";
+import type { Admission } from "../gate.ts";
 import type { Backups } from "./backups.ts";
 
 type Ability = keyof BackupsView["cannot"];
 
 const NO_ARCHIVE = { unknown: "This console was started without --archive" };
 
+/** Returns the backups as this caller can use them; null if the console has no archive. */
+export async function backupsOf({
+  site,
+  findBackups,
+}: Admission): Promise<Backups | Unknown | null> {
+  return (await findBackups?.()) ?? site.options.backups ?? null;
+}
+
 /** @throws ConsoleError with the reason if the ability is missing. */
-export function abilityOf<Name extends Ability>(
-  { options: { backups = NO_ARCHIVE } }: Site,
+export async function abilityOf<Name extends Ability>(
+  admission: Admission,
   name: Name,
-): Exclude<Backups[Name], Unknown> {
+): Promise<Exclude<Backups[Name], Unknown>> {
+  const backups = (await backupsOf(admission)) ?? NO_ARCHIVE;
   const ability: Backups[Ability] = "unknown" in backups ? backups : backups[name];
   if ("unknown" in ability) throw new ConsoleError("notFound", ability.unknown);
   return ability as Exclude<Backups[Name], Unknown>;

@@ -3,7 +3,7 @@ import type { Holdings, backupCalls } from "../api/backups.ts";
 import type { importCalls } from "../api/imports.ts";
 import type { Handlers } from "../handler.ts";
 import type { Site } from "../site.ts";
-import { abilityOf, missingIn } from "./abilities.ts";
+import { abilityOf, backupsOf, missingIn } from "./abilities.ts";
 import type { Backups } from "./backups.ts";
 import { exportNodes } from "./export-nodes.ts";
 import { compareImport, importNodes } from "./import-nodes.ts";
@@ -40,24 +40,26 @@ class SharedHoldings {
 }
 
 export const backupHandlers: Handlers<typeof backupCalls & typeof importCalls> = {
-  backups: async (_, { site }) => {
-    const { backups = null } = site.options;
+  backups: async (_, context) => {
+    const backups = await backupsOf(context);
     if (backups === null || "unknown" in backups) return backups;
-    const holdings = await site.part(SharedHoldings).of(backups);
+    const holdings = await context.site.part(SharedHoldings).of(backups);
     return { ...holdings, cannot: missingIn(backups), fullRestore: backups.fullRestore };
   },
-  backUp: (_, { site, caller, signal }) => {
-    const backUp = abilityOf(site, "backUp");
-    return site.part(JobQueue).run(signal, async (report) => {
+  async *backUp(_, context) {
+    const { site, caller, signal } = context;
+    const backUp = await abilityOf(context, "backUp");
+    yield* site.part(JobQueue).run(signal, async (report) => {
       report("Backing up");
       await backUp(caller.name);
       site.part(SharedHoldings).forget();
       return null;
     });
   },
-  findDeletions: ({ hours }, { site, signal }) => {
-    const find = abilityOf(site, "findDeletions");
-    return site.part(JobQueue).run(signal, (report) => {
+  async *findDeletions({ hours }, context) {
+    const { site, signal } = context;
+    const find = await abilityOf(context, "findDeletions");
+    yield* site.part(JobQueue).run(signal, (report) => {
       report("Searching the archive");
       return find(signal, hours * HOUR_MS);
     });

@@ -13,12 +13,13 @@ const PIECE_LENGTH = 256 * 1024;
 
 export async function* exportNodes(
   { path, when }: { readonly path: string; readonly when: When | null },
-  { site, signal }: Context,
+  context: Context,
 ): AsyncGenerator<Line> {
+  const { site, signal } = context;
   const { name: source, clock } = site.options;
   const steps = site.part(JobQueue).run(signal, async (report) => {
     const onProgress = report(when === null ? "Reading the nodes" : "Reading the backup");
-    if (when !== null) return abilityOf(site, "read")(path, when, signal);
+    if (when !== null) return (await abilityOf(context, "read"))(path, when, signal);
     const client = await site.reader();
     return exportLive({ client, root: path, source, timeMs: clock.wallMs(), onProgress });
   });

@@ -78,11 +78,14 @@ async function prepare(
   return { subtree: { ...subtree, nodes }, options };
 }
 
-function readSource(
+async function readSource(
   { from, path, content = "" }: ImportOrder,
-  { site, signal }: Context,
+  context: Context,
 ): Promise<Subtree> {
-  if (from.kind === "backup") return abilityOf(site, "read")(path ?? "/", from.when, signal);
+  if (from.kind === "backup") {
+    const read = await abilityOf(context, "read");
+    return read(path ?? "/", from.when, context.signal);
+  }
   const text = decodeText(Buffer.from(content, "base64"), from.name);
   return parseSubtree(text.split(/\r\n|\r|\n/u), from.name);
 }

@@ -2,7 +2,7 @@
 import { array, boolean, nullable, number, object, string } from "valibot";
 import type { Answer } from "../../survey/index.ts";
 import type { ListedSession, SessionQuery } from "../../wire/index.ts";
-import { NEEDS_ROOT, askAsRoot } from "../admin-access.ts";
+import { askAsRoot, needsRoot } from "../admin-access.ts";
 import { askEnsemble } from "../reach-servers.ts";
 import type { Server } from "../reach-servers.ts";
 import { Recent } from "../recent.ts";
@@ -83,7 +83,7 @@ export async function askSessions(
         .get(["others", server.name, filter], () => askOthers(server, filter));
     },
     canEnd: !isAnonymous,
-    lacks: isAnonymous ? [`Identities are hidden. ${NEEDS_ROOT}`] : [],
+    lacks: isAnonymous ? [`Identities are hidden. ${needsRoot(site)}`] : [],
   };
   return { ok: true, value: share };
 }

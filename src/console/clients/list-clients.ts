@@ -2,7 +2,7 @@
 import type { Answer } from "../../survey/index.ts";
 import { MANY_WATCHES, SessionPage } from "../../wire/index.ts";
 import type { ListedSession, SessionQuery } from "../../wire/index.ts";
-import { NEEDS_ROOT } from "../admin-access.ts";
+import { needsRoot } from "../admin-access.ts";
 import type { ClientsView } from "../api/clients.ts";
 import { gapsOf, reachServers } from "../reach-servers.ts";
 import type { Lack, Server } from "../reach-servers.ts";
@@ -55,7 +55,7 @@ export async function listClients(
     isComplete: !reached.hasDoubts && shares.length === serving.length,
     manyWatches: { above: MANY_WATCHES, sessions: sumOf(shares, "manyWatches") },
     gaps: gapsOf(lacks),
-    cannotEnd: obstacleToEnding(shares),
+    cannotEnd: obstacleToEnding(site, shares),
   };
 }
 
@@ -91,9 +91,9 @@ async function findUnconnected(shares: readonly Share[], filter: string): Promis
   return first.filter(({ id }) => others.every((ids) => ids.has(id)) && !isServed(id));
 }
 
-function obstacleToEnding(shares: readonly Share[]): string | null {
+function obstacleToEnding(site: Site, shares: readonly Share[]): string | null {
   if (shares.some(({ canEnd }) => canEnd)) return null;
-  return shares.some(({ otherCount }) => otherCount !== null) ? NEEDS_ROOT : CANNOT_END;
+  return shares.some(({ otherCount }) => otherCount !== null) ? needsRoot(site) : CANNOT_END;
 }
 
 function sumOf(

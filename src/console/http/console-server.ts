@@ -13,6 +13,8 @@ import type { Gate } from "../gate.ts";
 import { endWithFailure, writeResult } from "./answer.ts";
 import { guardOrigin } from "./guard-origin.ts";
 import { Logins } from "./logins.ts";
+import { awaitRelayedBody, relayCall, withRelayedLacks } from "./relay.ts";
+import type { Relay } from "./relay.ts";
 import { isCallName, readInput, runCall } from "./run-call.ts";
 import { servePage } from "./serve-page.ts";
 import type { PageFiles } from "./serve-page.ts";
@@ -21,7 +23,7 @@ export interface ConsoleOptions {
   readonly host: string;
   readonly port: number;
   readonly publicUrls: readonly URL[];
-  readonly gate: Gate;
+  readonly gate: Gate | Relay;
   readonly page: PageFiles;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -33,7 +35,7 @@ export interface RunningConsole {
   close(): Promise<void>;
 }
 
-const CALL_PATH = /^(?:\/ensembles\/([a-z0-9.-]+\/[a-z0-9.-]+))?\/api\/(\w+)$/u;
+const CALL_PATH = /^(?:\/ensembles\/([a-z0-9-]+\/[a-z0-9][a-z0-9.-]*))?\/api\/(\w+)$/u;
 const LOGIN_BYTES_MAX = 32_000;
 
 /** @throws the system's error if it cannot listen. */
@@ -66,29 +68,48 @@ function createApp(options: ConsoleOptions, changes: Set<Promise<void>>): Expres
     const { token } = await readInput(schema, { request, response }, LOGIN_BYTES_MAX);
     await gate.check(token);
     logins.begin(token, request, response);
-    await writeResult(response, {});
-    response.end();
+    await answer(response, {});
   });
   app.post("/api/logout", async (request, response) => {
     logins.end(request, response);
-    await writeResult(response, {});
-    response.end();
+    await answer(response, {});
+  });
+  // The API server rewrites the links in HTML that it passes on, so a relay gets the page as data.
+  app.post("/api/page", async (request, response) => {
+    await gate.check(requireToken(request));
+    await answer(response, options.page);
   });
   app.post(CALL_PATH, async (request, response) => {
     const [, key = null, name = ""] = CALL_PATH.exec(request.path) ?? [];
-    if (!isCallName(name)) throw new ConsoleError("notFound", `There is no call '${name}'`);
-    const admit = async () => gate.admit(requireToken(request), key);
-    const running = runCall(name, { request, response, logger, admit });
-    if (calls[name].needs === "edit") changes.add(running);
-    await running.finally(() => changes.delete(running));
+    if ("send" in gate) {
+      await gate.check(requireToken(request));
+      await relayCall(gate, request, response);
+    } else if (key === null && name === "ensembles" && gate.list !== undefined) {
+      await answer(response, await gate.list(requireToken(request)));
+    } else {
+      if (!isCallName(name)) throw new ConsoleError("notFound", `There is no call '${name}'`);
+      const admit = async () => {
+        return withRelayedLacks(await gate.admit(requireToken(request), key), request);
+      };
+      const running = runCall(name, { request, response, logger, admit });
+      if (calls[name].needs === "edit") changes.add(running);
+      await running.finally(() => changes.delete(running));
+    }
   });
   app.get(/^\//u, servePage(options.page));
   // Express recognises an error handler by its four parameters.
-  app.use((error: unknown, request: Request, response: Response, _next: NextFunction) => {
+  app.use(async (error: unknown, request: Request, response: Response, _next: NextFunction) => {
     const known = explain(error);
     if (known === null) logger.error("Call failed", { path: request.path, error });
     const message = "The console has failed. Its log has the cause";
+    await awaitRelayedBody(request);
     endWithFailure(response, known ?? new ConsoleError("failed", message));
   });
   return app;
+}
+
+async function answer(response: Response, result: object): Promise<void> {
+  await awaitRelayedBody(response.req);
+  await writeResult(response, result);
+  response.end();
 }

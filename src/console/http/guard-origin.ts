@@ -5,6 +5,7 @@
 import { isIP } from "node:net";
 import type { RequestHandler } from "express";
 import { ConsoleError } from "../console-error.ts";
+import { RELAYED_TOKEN } from "./relay.ts";
 
 const HEADERS = {
   "Content-Security-Policy": [
@@ -31,7 +32,9 @@ export function guardOrigin(publicUrls: readonly URL[]): RequestHandler {
     const own = URL.parse(`http://${host}`);
     const name = own?.hostname.replace(/^\[|\]$/gu, "") ?? "";
     const isPublic = publicUrls.some(({ hostname }) => hostname === own?.hostname);
-    if (name !== "localhost" && isIP(name) === 0 && !isPublic) {
+    // A relayed call has the API server's name. It brings its own token, so no cookie counts.
+    const isRelayed = request.get(RELAYED_TOKEN) !== undefined && origin === undefined;
+    if (name !== "localhost" && isIP(name) === 0 && !isPublic && !isRelayed) {
       const cure = "start it with --public-url to allow that";
       throw new ConsoleError("notAllowed", `The console does not have the name '${name}': ${cure}`);
     }

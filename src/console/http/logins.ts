@@ -5,6 +5,7 @@
 import { randomBytes } from "node:crypto";
 import type { CookieOptions, Request, Response } from "express";
 import type { Clock } from "../../base/index.ts";
+import { RELAYED_TOKEN } from "./relay.ts";
 
 const LOGINS_MAX = 10_000;
 /** A login ends after this time without a call. */
@@ -33,8 +34,10 @@ export class Logins {
     response.clearCookie(cookieName(request), cookieOptions(request));
   }
 
-  /** Returns the token of the header `Authorization`, or else of the login; null without both. */
+  /** Returns the token of a header, or else of the login; null without both. */
   tokenOf(request: Request): string | null {
+    const relayed = request.get(RELAYED_TOKEN);
+    if (relayed !== undefined) return relayed;
     const bearer = /^Bearer +(\S+)$/iu.exec(request.headers.authorization ?? "")?.[1];
     if (bearer !== undefined) return bearer;
     const id = idOf(request);

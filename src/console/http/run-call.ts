@@ -27,7 +27,7 @@ type AnyHandler = (input: unknown, context: Context) => Promise<unknown> | Async
 /** A stream ends at most so long after its caller has lost the right. */
 const ADMIT_EVERY_MS = 15_000;
 /** A file to import is the largest input. */
-const INPUT_BYTES_MAX = 128_000_000;
+export const INPUT_BYTES_MAX = 128_000_000;
 
 export function isCallName(name: string): name is CallName {
   return Object.hasOwn(calls, name);

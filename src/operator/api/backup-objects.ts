@@ -64,3 +64,11 @@ export interface PhaseStatus {
   readonly observedGeneration?: number;
   readonly conditions?: readonly (Omit<Condition, "type"> & { readonly type: string })[];
 }
+
+/** The status of a schedule. Times are in ISO 8601. */
+export interface ScheduleStatus extends PhaseStatus {
+  readonly archive?: string;
+  readonly from?: string;
+  readonly gaps?: number;
+  readonly lastVerifiedTime?: string;
+}

@@ -123,7 +123,7 @@ function buildContainer(options: BackupPodOptions): object {
 }
 
 /** Returns where the commands find the archive: a folder, or the address of a bucket. */
-function locationOf({ s3 }: StoreSpec): string {
+export function locationOf({ s3 }: StoreSpec): string {
   if (s3 === undefined) return ARCHIVE_FOLDER;
   const { bucket, prefix = "", region, endpoint, pathStyle, singleWriter } = s3;
   const parameters = Object.entries({ region, endpoint, pathStyle, singleWriter })

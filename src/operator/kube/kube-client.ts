@@ -186,6 +186,14 @@ export class KubeClient {
     return parseObject(await this.#call("POST", path, body), type);
   }
 
+  /** Asks a question such as a `TokenReview`, which stores no object. Returns its status. */
+  async review({ group, version, kind, plural }: ResourceType, spec?: object): Promise<unknown> {
+    const value = { apiVersion: `${group}/${version}`, kind, spec };
+    const path = collectionPath({ group, version, kind, plural });
+    const answer = await this.#call("POST", path, { contentType: "application/json", value });
+    return (answer as { readonly status?: unknown } | null)?.status ?? {};
+  }
+
   /** Writes a whole object back; CONFLICT if its `resourceVersion` is no longer the newest. */
   async replace(type: ResourceType, object: KubeObject): Promise<KubeObject> {
     const body = { contentType: "application/json", value: object };

@@ -25,8 +25,11 @@ export interface KubeRequest {
   readonly method: "GET" | "POST" | "PUT" | "PATCH" | "DELETE";
   /** The path with its query. */
   readonly path: string;
+  readonly headers?: Readonly<Record<string, string>>;
   readonly contentType?: string;
   readonly body?: string;
+  /** Sends the body in chunks, without its length. */
+  readonly isChunked?: boolean;
   /** Aborts the request and the body of its answer, with the signal's reason. */
   readonly signal: AbortSignal;
 }
@@ -116,11 +119,14 @@ export class KubeConnection {
       await this.#config.applyToHTTPSOptions(options);
       const headers: http.OutgoingHttpHeaders = {
         ...(options.headers as http.OutgoingHttpHeaders | undefined),
+        ...request.headers,
         Accept: "application/json",
         "User-Agent": "ensemble",
       };
       if (request.contentType !== undefined) headers["Content-Type"] = request.contentType;
-      if (request.body !== undefined) headers["Content-Length"] = Buffer.byteLength(request.body);
+      const { body, isChunked = false } = request;
+      if (isChunked) headers["Transfer-Encoding"] = "chunked";
+      else if (body !== undefined) headers["Content-Length"] = Buffer.byteLength(body);
       if (this.#tokenFile !== undefined) {
         headers["Authorization"] = `Bearer ${await this.#currentToken(this.#tokenFile)}`;
       }

@@ -2,13 +2,14 @@
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import type { SessionView } from "../../api/session.ts";
-import { hrefOf, useRoute } from "../kit/address.ts";
+import { BASE, hrefOf, useRoute } from "../kit/address.ts";
 import { Button } from "../kit/button.tsx";
 import { requestOwn } from "../kit/request.ts";
 import { SessionContext } from "../kit/session.ts";
 import { Plain, Problem, announce } from "../kit/text.tsx";
 import { useCall } from "../kit/use-call.ts";
 import { useShortcut } from "../kit/use-shortcut.ts";
+import { Ensembles } from "./ensembles.tsx";
 import { Help } from "./help.tsx";
 import { Login, useLogin } from "./login.tsx";
 import { pages } from "./pages.ts";
@@ -23,18 +24,32 @@ function Console(): JSX.Element {
   const { result: session, failure } = useCall("session", {}, { everyMs: 30_000 });
   const route = useRoute();
   const page = pages.find(({ name }) => name === route.page);
-  const title = page?.title ?? "No such page";
+  const isChoosing = BASE === "" && failure?.code === "notFound";
+  const title = isChoosing ? "Ensembles" : (page?.title ?? "No such page");
   useEffect(() => {
     document.title = [title, session?.ensemble ?? "Ensemble"].join(" · ");
     announce(title);
   }, [title, session?.ensemble]);
+  if (isChoosing) {
+    return (
+      <>
+        <Top />
+        <Ensembles logOut={<LogOut />} />
+      </>
+    );
+  }
   if (session === undefined) {
     return (
       <>
         <Top />
         <main class="stack">
           <Problem of={failure?.code === "notLoggedIn" ? undefined : failure} />
-          {failure?.code === "notAllowed" && <LogOut />}
+          {(failure?.code === "notAllowed" || failure?.code === "notFound") && (
+            <p class="row">
+              {BASE !== "" && <a href="/">All ensembles</a>}
+              <LogOut />
+            </p>
+          )}
         </main>
       </>
     );
@@ -64,7 +79,13 @@ function Top({ session, current }: { session?: SessionView; current?: string }):
       {session && (
         <>
           <span class="site mono" title={session.ensemble}>
-            {session.ensemble}
+            {BASE === "" ? (
+              session.ensemble
+            ) : (
+              <a href="/" title="Choose another ensemble">
+                {session.ensemble}
+              </a>
+            )}
           </span>
           <nav aria-label="Pages">
             {pages.map(({ name, title }) => (
