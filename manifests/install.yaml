@@ -2135,6 +2135,57 @@ metadata:
     app.kubernetes.io/version: "0.1.0"
     app.kubernetes.io/managed-by: kubectl
 ---
+# For people in any console, also one that the plugin runs. It is not part of view, edit or admin.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: console-edit.ensemble-operator.ensemble-system.ensemble.dev
+  labels:
+    app.kubernetes.io/name: ensemble-console
+    app.kubernetes.io/instance: ensemble-operator
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: kubectl
+rules:
+- apiGroups: [ensemble.dev]
+  resources: [ensembles, ensemblebackupstores, ensemblebackupschedules, ensemblebackups]
+  verbs: [get, list]
+- apiGroups: [ensemble.dev]
+  resources: [ensembles/data]
+  verbs: [get, update]
+---
+# For people in any console, also one that the plugin runs. It is not part of view, edit or admin.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: console-look.ensemble-operator.ensemble-system.ensemble.dev
+  labels:
+    app.kubernetes.io/name: ensemble-console
+    app.kubernetes.io/instance: ensemble-operator
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: kubectl
+rules:
+- apiGroups: [ensemble.dev]
+  resources: [ensembles, ensemblebackupstores, ensemblebackupschedules, ensemblebackups]
+  verbs: [get, list]
+---
+# For people in any console, also one that the plugin runs. It is not part of view, edit or admin.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: console-read.ensemble-operator.ensemble-system.ensemble.dev
+  labels:
+    app.kubernetes.io/name: ensemble-console
+    app.kubernetes.io/instance: ensemble-operator
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: kubectl
+rules:
+- apiGroups: [ensemble.dev]
+  resources: [ensembles, ensemblebackupstores, ensemblebackupschedules, ensemblebackups]
+  verbs: [get, list]
+- apiGroups: [ensemble.dev]
+  resources: [ensembles/data]
+  verbs: [get]
+---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

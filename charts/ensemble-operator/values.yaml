@@ -65,3 +65,20 @@ metrics:
   rules: false
   # Labels by which Prometheus selects these two.
   labels: {}
+
+# The web console for all Ensembles of this release. Each user has their own rights in it.
+console:
+  enabled: false
+  # Refuse every change, whatever the user's rights are.
+  readOnly: false
+  # Addresses under which your own Ingress or proxy offers it, such as https://ensemble.example.org.
+  publicUrls: []
+  # Groups that may reach it with 'kubectl ensemble console'. That gives no right inside it.
+  groups: ["system:authenticated"]
+  networkPolicy:
+    enabled: true
+    # Peers that may connect to its port; all unless set. Include the addresses of the API server.
+    from: []
+  resources:
+    requests: { cpu: 50m, memory: 192Mi }
+    limits: { memory: 1Gi }

@@ -42,3 +42,46 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 default
 {{- end -}}
 {{- end -}}
+
+{{- define "operator.image" -}}
+{{ .Values.image.repository }}:{{ default .Chart.AppVersion .Values.image.tag }}
+{{- end -}}
+
+{{/* The parts of a pod's spec that the operator and the console share. */}}
+{{- define "operator.podSettings" -}}
+enableServiceLinks: false
+securityContext:
+  runAsNonRoot: true
+  {{- with .Values.runAsUser }}
+  runAsUser: {{ int64 . }}
+  {{- end }}
+  {{- with .Values.runAsGroup }}
+  runAsGroup: {{ int64 . }}
+  {{- end }}
+  seccompProfile: { type: RuntimeDefault }
+{{- with .Values.image.pullSecrets }}
+imagePullSecrets: {{- toYaml . | nindent 2 }}
+{{- end }}
+{{- with .Values.nodeSelector }}
+nodeSelector: {{- toYaml . | nindent 2 }}
+{{- end }}
+{{- with .Values.tolerations }}
+tolerations: {{- toYaml . | nindent 2 }}
+{{- end }}
+{{- end -}}
+
+{{- define "console.name" -}}
+{{ include "operator.name" . }}-console
+{{- end -}}
+
+{{/* Labels that exactly the console's pod has; members' network policies let it in. */}}
+{{- define "console.selector" -}}
+app.kubernetes.io/name: ensemble-console
+app.kubernetes.io/instance: {{ .Release.Name }}
+{{- end -}}
+
+{{- define "console.labels" -}}
+{{ include "console.selector" . }}
+app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
+app.kubernetes.io/managed-by: {{ .Release.Service }}
+{{- end -}}

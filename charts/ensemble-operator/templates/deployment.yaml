@@ -1,4 +1,4 @@
-{{- $image := printf "%s:%s" .Values.image.repository (default .Chart.AppVersion .Values.image.tag) }}
+{{- $image := include "operator.image" . }}
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -19,30 +19,12 @@ spec:
       {{- end }}
     spec:
       serviceAccountName: {{ include "operator.serviceAccount" . }}
-      {{- with .Values.image.pullSecrets }}
-      imagePullSecrets: {{- toYaml . | nindent 8 }}
-      {{- end }}
       {{- with .Values.priorityClassName }}
       priorityClassName: {{ . }}
       {{- end }}
       # Longer than the work at hand may take: a leader that stops gives its lease back.
       terminationGracePeriodSeconds: 30
-      enableServiceLinks: false
-      securityContext:
-        runAsNonRoot: true
-        {{- with .Values.runAsUser }}
-        runAsUser: {{ int64 . }}
-        {{- end }}
-        {{- with .Values.runAsGroup }}
-        runAsGroup: {{ int64 . }}
-        {{- end }}
-        seccompProfile: { type: RuntimeDefault }
-      {{- with .Values.nodeSelector }}
-      nodeSelector: {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- with .Values.tolerations }}
-      tolerations: {{- toYaml . | nindent 8 }}
-      {{- end }}
+      {{- include "operator.podSettings" . | nindent 6 }}
       affinity:
         {{- with .Values.affinity }}{{ toYaml . | nindent 8 }}{{ else }}
         podAntiAffinity:

@@ -3,6 +3,7 @@ import { execFileSync, spawn } from "node:child_process";
 import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { createInterface } from "node:readline";
+import { finished } from "node:stream/promises";
 import type { InputOf, Line } from "../../../../src/console/api/call.ts";
 import type { AllCalls, CallName } from "../../../../src/console/api/calls.ts";
 import { ENTRY_POINT } from "../../../support/entry-point.ts";
@@ -21,11 +22,14 @@ export function buildPageOnce(): void {
 /** A console at the address that it has printed. */
 export class ConsoleAddress {
   readonly origin: string;
+  /** Empty, or the path of one among several ensembles. */
+  readonly base: string;
   readonly token: string;
 
   constructor(printed: string) {
     const url = new URL(printed);
     this.origin = url.origin;
+    this.base = url.pathname.replace(/\/$/u, "");
     this.token = url.hash.replace("#token=", "");
   }
 
@@ -34,7 +38,7 @@ export class ConsoleAddress {
     name: Name,
     input: InputOf<AllCalls[Name]>,
   ): AsyncGenerator<Result<Name>> {
-    const response = await fetch(`${this.origin}/api/${name}`, {
+    const response = await fetch(`${this.origin}${this.base}/api/${name}`, {
       method: "POST",
       headers: { authorization: `Bearer ${this.token}`, "content-type": "application/json" },
       body: JSON.stringify(input),
@@ -76,15 +80,21 @@ export class ConsoleProcess extends ConsoleAddress {
   }
 
   /** Starts a console for the user `ada` on any free port. The test must stop it. */
-  static async start(servers: string, ...flags: string[]): Promise<ConsoleProcess> {
-    buildPageOnce();
+  static start(servers: string, ...flags: string[]): Promise<ConsoleProcess> {
     const words = ["console", "-s", servers, "-t", "20000", "--port", "0", "--user", "ada"];
-    const child = spawn(process.execPath, [ENTRY_POINT, ...words, ...flags]);
+    return ConsoleProcess.run(process.execPath, [ENTRY_POINT, ...words, ...flags]);
+  }
+
+  /** Starts any program that prints the address of a console. The test must stop it. */
+  static async run(program: string, args: string[], env = process.env): Promise<ConsoleProcess> {
+    buildPageOnce();
+    const child = spawn(program, args, { env });
     const errors: string[] = [];
     child.stderr.on("data", (chunk: Buffer) => errors.push(chunk.toString()));
     for await (const line of createInterface(child.stdout)) {
       return new ConsoleProcess(line.replace("Console: ", ""), child, errors);
     }
+    await finished(child.stderr);
     throw new Error(`The console has ended: ${errors.join("")}`);
   }
 
