@@ -1,7 +1,8 @@
 /**
  * Finds the chart's console, and reaches it through the API server. It gets the user's token, so
- * nothing in a namespace may decide where it is. Its address is on a ClusterRole of the chart, which
- * only an administrator of the cluster can write. The Ensemble only tells which release to look for.
+ * nothing in a namespace may decide where it is. Its address is on a ClusterRole of the chart,
+ * which only an administrator of the cluster can write. The Ensemble only tells which release to
+ * look for.
  */
 import type { RequestOptions } from "node:https";
 import { ConsoleError } from "../../../console/index.ts";

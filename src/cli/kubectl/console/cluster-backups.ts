@@ -1,4 +1,4 @@
-/** The backups of an Ensemble, from its objects. Everything here happens with the caller's rights. */
+/** The backups of an Ensemble, from its objects. They are used with the caller's rights. */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Clock } from "../../../base/index.ts";
 import { ConsoleError } from "../../../console/index.ts";

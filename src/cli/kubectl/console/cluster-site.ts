@@ -70,7 +70,7 @@ export function createClusterSite(
     target: { find, options, doctor: `kubectl ensemble doctor ${name} -n ${cluster.namespace}` },
     connect: () => forPage(connect()),
     adminLogins,
-    rootCure: `Let it get the Secret ${adminSecretName(ensemble)}, which has the operator's password`,
+    rootCure: `Let it get the Secret ${adminSecretName(ensemble)} with the operator's password`,
   });
 }
 
