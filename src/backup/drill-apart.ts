@@ -13,14 +13,17 @@ export async function drillApart(
   msMax: number,
   signal: AbortSignal,
 ): Promise<Manifest> {
-  const late = AbortSignal.timeout(msMax);
+  const end = new AbortController();
+  const stop = (): void => end.abort(new BackupError("refused", "The drill was stopped"));
+  const timer = setTimeout(() => {
+    const reason = `it took longer than ${Math.round(msMax / 1000)} s`;
+    end.abort(new BackupError("refused", `The drill was stopped because ${reason}`));
+  }, msMax);
+  signal.addEventListener("abort", stop);
   try {
-    return await runApart("drill", order, AbortSignal.any([signal, late]));
-  } catch (error) {
-    if (!signal.aborted && !late.aborted) throw error;
-    const reason = signal.aborted
-      ? ""
-      : ` because it took longer than ${Math.round(msMax / 1000)} s`;
-    throw new BackupError("refused", `The drill was stopped${reason}`);
+    return await runApart("drill", order, end.signal);
+  } finally {
+    clearTimeout(timer);
+    signal.removeEventListener("abort", stop);
   }
 }

@@ -4,6 +4,7 @@ import {
   createBase,
   currentFolder,
   findStretches,
+  isOwnPath,
   joinStretches,
   listEnsembles,
   openArchive,
@@ -95,10 +96,14 @@ export class ArchiveBackups implements Backups {
 
   readonly read = async (path: string, when: When, signal: AbortSignal): Promise<Subtree> => {
     const { root, store } = this.#options;
+    const place = pathAt(root, path === "/" ? "" : path);
+    if (isOwnPath(place)) {
+      throw new ConsoleError("badInput", `Cannot restore '${path}': it belongs to the servers`);
+    }
     const target = "zxid" in when ? { ...when, zxid: BigInt(when.zxid) } : when;
     const order = {
       ...(await this.#order()),
-      path: pathAt(root, path === "/" ? "" : path),
+      path: place,
       target,
     };
     return { ...(await parseSubtree(await runApart("export", order, signal), store.title)), path };

@@ -1,4 +1,5 @@
 /** Sends the file that `ensemble export` writes, in pieces. */
+import { setImmediate as pause } from "node:timers/promises";
 import { exportLive, formatSubtree } from "../../backup/index.ts";
 import type { Subtree } from "../../backup/index.ts";
 import type { When } from "../api/backups.ts";
@@ -26,13 +27,14 @@ export async function* exportNodes(
   for await (const step of steps) yield* "done" in step ? linesOf(step.done) : [step];
 }
 
-function* linesOf(subtree: Subtree): Generator<Line> {
+async function* linesOf(subtree: Subtree): AsyncGenerator<Line> {
   let text = "";
   for (const line of formatSubtree(subtree)) {
     text += `${line}\n`;
     if (text.length < PIECE_LENGTH) continue;
     yield { text };
     text = "";
+    await pause();
   }
   yield { text };
   const { nodes, ephemeralCount, isConsistent } = subtree;

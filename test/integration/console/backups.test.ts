@@ -203,6 +203,7 @@ describeInBrowser("backups", () => {
     await expectText(region(page, "Restore"), "Restored /: 0 created, 1 changed");
     expect(await read(`/mail/${HOSTILE}`)).toBe("x".repeat(300));
 
+    await expect(site.call("compareImport", latest("/zookeeper"))).rejects.toThrow("belongs to");
     await page.getByLabel("A time").check();
     await page.getByLabel("Time", { exact: true }).fill("2001-02-03T04:05:06");
     await button(page, "Compare").click();
