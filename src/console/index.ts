@@ -1,5 +1,5 @@
 /** Public API of `console/`: the web console's server. */
-export type { BaseView, DeletionView, Holdings, When } from "./api/backups.ts";
+export type { Holdings, When } from "./api/backups.ts";
 export { digestLogins } from "./admin-access.ts";
 export { ArchiveBackups } from "./backups/archive-backups.ts";
 export type { Unknown } from "./api/call.ts";

@@ -186,6 +186,8 @@ describeInBrowser("backups", () => {
 
   test("on a phone, a backup is made, and everything goes back to it", async () => {
     await put(`/mail/${HOSTILE}`, "x".repeat(300));
+    const boxes = Array.from({ length: 8 }, (_, index) => `/mail/box-${index}`);
+    for (const box of boxes) await put(box);
     const page = await openPage(site, "/backups", PHONE);
     await button(page, "Back up now…").click();
     await button(page, "Back up").click();
@@ -193,14 +195,17 @@ describeInBrowser("backups", () => {
       .poll(() => region(page, "Full backups").getByRole("row").count(), { timeout: 45_000 })
       .toBe(3);
     await client.setData(`/mail/${HOSTILE}`, `${"x".repeat(299)}y`);
+    await client.multi(boxes.map((path) => ({ type: "delete", path })));
     await page.getByLabel("A backup").check();
     await page.getByLabel("Everything").check();
     await page.getByLabel("Also overwrite").check();
     await button(page, "Compare").click();
     await expectText(region(page, "Comparison"), /now\s+…x+y 300 B\s+after\s+…x+ 300 B/u);
     await expectAccessible(page);
-    await confirm(page, 1, "Restore");
-    await expectText(region(page, "Restore"), "Restored /: 0 created, 1 changed");
+    await button(page, "Next").click();
+    await expectText(region(page, "Comparison"), /\/mail\/box-7.*9 to 9 of 9/su);
+    await confirm(page, 9, "Restore");
+    await expectText(region(page, "Restore"), "Restored /: 8 created, 1 changed");
     expect(await read(`/mail/${HOSTILE}`)).toBe("x".repeat(300));
 
     await expect(site.call("compareImport", latest("/zookeeper"))).rejects.toThrow("belongs to");

@@ -4,8 +4,8 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import { formatBytes, formatCount } from "../../../base/index.ts";
 import type { Change, Comparison, Excerpt } from "../../api/imports.ts";
 import { hrefOf } from "../kit/address.ts";
+import { PageTurner } from "../kit/page-turner.tsx";
 import { Plain, Time, countOf } from "../kit/text.tsx";
-import { Pager } from "./pager.tsx";
 import type { Import } from "./use-import.ts";
 
 const PAGE_LENGTH = 8;
@@ -21,6 +21,7 @@ const badges: Readonly<Record<Change["type"], readonly [look: string, text: stri
 export function ComparisonView({ of }: { readonly of: Comparison }): JSX.Element {
   const { created, changed, deleted, unchanged, extra, changes, unlisted } = of;
   const [from, setFrom] = useState(0);
+  const rows = changes.slice(from, from + PAGE_LENGTH);
   const counts = [
     ["good", created, "to create"],
     ["warn", changed, "to change"],
@@ -48,7 +49,7 @@ export function ComparisonView({ of }: { readonly of: Comparison }): JSX.Element
         <p class="note">There is nothing to do with these choices.</p>
       ) : (
         <ul class="backup-changes" aria-label="Changes">
-          {changes.slice(from, from + PAGE_LENGTH).map(({ type, path, before, after }) => (
+          {rows.map(({ type, path, before, after }) => (
             <li>
               <span class={`badge ${badges[type][0]}`}>{badges[type][1]}</span>
               <span class="mono">
@@ -60,7 +61,14 @@ export function ComparisonView({ of }: { readonly of: Comparison }): JSX.Element
           ))}
         </ul>
       )}
-      <Pager of="changes" from={from} length={PAGE_LENGTH} total={changes.length} go={setFrom} />
+      <PageTurner
+        staysInPlace
+        skipped={from}
+        shown={rows.length}
+        total={changes.length}
+        hasNext={from + PAGE_LENGTH < changes.length}
+        onTurn={(step) => setFrom(from + step * PAGE_LENGTH)}
+      />
     </section>
   );
 }
@@ -105,12 +113,14 @@ export function Outcome(props: {
   readonly onLeave?: () => void;
 }): JSX.Element {
   const { path, created, changed, deleted } = props.of;
+  const counts = Object.entries({ created, changed, deleted }).map(([word, count]) => {
+    return `${formatCount(count)} ${word}`;
+  });
   const note = useRef<HTMLParagraphElement | null>(null);
   useEffect(() => note.current?.focus(), []);
   return (
     <p ref={note} class="note good" tabIndex={-1}>
-      {props.verb} <Plain text={path} />: {formatCount(created)} created, {formatCount(changed)}{" "}
-      changed, {formatCount(deleted)} deleted.{" "}
+      {props.verb} <Plain text={path} />: {counts.join(", ")}.{" "}
       <a href={hrefOf("tree", path)} onClick={props.onLeave}>
         Show it in the tree
       </a>

@@ -5,10 +5,10 @@ import { formatBytes, formatCount, formatDuration, orDash } from "../../../base/
 import type { BackupsView, Holdings, Step } from "../../api/backups.ts";
 import { Button } from "../kit/button.tsx";
 import { Dialog } from "../kit/dialog.tsx";
+import { PageTurner } from "../kit/page-turner.tsx";
 import { Grey, Plain, Problem, Time, announce, countOf, isUnknown } from "../kit/text.tsx";
 import { useAction } from "../kit/use-action.ts";
 import { Working, doneOf } from "./job.tsx";
-import { Pager } from "./pager.tsx";
 
 const RANGES_MAX = 4;
 const PAGE_LENGTH = 6;
@@ -131,6 +131,7 @@ export function Bases({ view, onAdded }: { view: BackupsView; onAdded: () => voi
 
 function BaseTable({ bases }: Pick<Holdings, "bases">): JSX.Element {
   const [from, setFrom] = useState(0);
+  const rows = bases.slice(from, from + PAGE_LENGTH);
   return (
     <>
       <table>
@@ -142,7 +143,7 @@ function BaseTable({ bases }: Pick<Holdings, "bases">): JSX.Element {
           </tr>
         </thead>
         <tbody>
-          {bases.slice(from, from + PAGE_LENGTH).map(({ timeMs, nodeCount, bytes }) => (
+          {rows.map(({ timeMs, nodeCount, bytes }) => (
             <tr>
               <td>
                 <Time ms={timeMs} />
@@ -153,7 +154,14 @@ function BaseTable({ bases }: Pick<Holdings, "bases">): JSX.Element {
           ))}
         </tbody>
       </table>
-      <Pager of="backups" from={from} length={PAGE_LENGTH} total={bases.length} go={setFrom} />
+      <PageTurner
+        staysInPlace
+        skipped={from}
+        shown={rows.length}
+        total={bases.length}
+        hasNext={from + PAGE_LENGTH < bases.length}
+        onTurn={(step) => setFrom(from + step * PAGE_LENGTH)}
+      />
     </>
   );
 }

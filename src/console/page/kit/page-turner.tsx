@@ -10,13 +10,16 @@ interface Props {
   readonly total: number;
   readonly hasNext: boolean;
   readonly onTurn: (step: -1 | 1) => void;
+  /** For a short list within a page, which must not scroll to its top. */
+  readonly staysInPlace?: boolean;
 }
 
-export function PageTurner({ skipped, shown, total, hasNext, onTurn }: Props): JSX.Element | null {
+export function PageTurner(props: Props): JSX.Element | null {
+  const { skipped, shown, total, hasNext, onTurn, staysInPlace = false } = props;
   if (skipped === 0 && !hasNext) return null;
   const turn = (step: -1 | 1): void => {
     onTurn(step);
-    scrollTo(0, 0);
+    if (!staysInPlace) scrollTo(0, 0);
   };
   const range = `${formatCount(skipped + 1)} to ${formatCount(skipped + shown)}`;
   return (
