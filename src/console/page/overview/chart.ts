@@ -98,7 +98,12 @@ function lonely({ data }: uPlot, series: number): number[] {
   return [...values.keys()].filter((step) => has(step) && !has(step - 1) && !has(step + 1));
 }
 
-function formatTimes(_: uPlot, seconds: number[]): string[] {
+/** The last tenth gets no label, because the edge would cut it. */
+function formatTimes({ scales }: uPlot, seconds: number[]): string[] {
+  const { min = 0, max = 0 } = scales["x"] ?? {};
   const timeStyle = seconds.every((second) => second % 60 === 0) ? "short" : "medium";
-  return seconds.map((it) => new Date(it * 1000).toLocaleTimeString(undefined, { timeStyle }));
+  return seconds.map((second) => {
+    if (second > max - (max - min) / 10) return "";
+    return new Date(second * 1000).toLocaleTimeString(undefined, { timeStyle });
+  });
 }
