@@ -26,7 +26,7 @@ export function registerConsole(program: Command, deps: ConsoleDeps): void {
     .option(
       "--public-url <url>",
       "an address under which a proxy or a DNS name offers the console; repeat it for several",
-      (url: string, urls: string[] = []) => [...urls, url],
+      (url: string, urls: string[] | undefined) => [...(urls ?? []), url],
     )
     .option("--login-token-file <file>", "a file with the token (default: a new one at each start)")
     .option("--user <name>", "the name for the audit log (default: your login name)")

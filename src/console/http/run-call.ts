@@ -1,7 +1,6 @@
 /** Runs one call: checks the caller's right and the input, answers, and logs changes. */
-import { promisify } from "node:util";
 import express from "express";
-import type { Request, Response } from "express";
+import type { Request, RequestHandler, Response } from "express";
 import { getDotPath, safeParse } from "valibot";
 import type { GenericSchema, InferOutput } from "valibot";
 import type { Logger } from "../../observe/index.ts";
@@ -73,7 +72,12 @@ export async function readInput<Schema extends GenericSchema>(
   limit: number,
 ): Promise<InferOutput<Schema>> {
   try {
-    await promisify(express.json({ limit }))(request, response);
+    const parse: RequestHandler = express.json({ limit });
+    await new Promise<void>((resolve, reject) => {
+      void parse(request, response, (error: unknown) =>
+        error instanceof Error ? reject(error) : resolve(),
+      );
+    });
   } catch (cause) {
     throw new ConsoleError("badInput", `Expected JSON of at most ${limit} bytes`, { cause });
   }

@@ -58,9 +58,8 @@ async function findDoomed(
     // A sum, because each server lists children in its own order.
     sum += createHash("sha256").update(`${stat.czxid}${path}`).digest().readBigUInt64BE();
   };
-  for await (const _ of scanSubtree(client, { root, action: "delete", visit })) {
-    signal.throwIfAborted();
-  }
+  const scan = scanSubtree(client, { root, action: "delete", visit });
+  while ((await scan.next()).done !== true) signal.throwIfAborted();
   const doomed = { nodes: paths.length, ephemerals, fingerprint: sum.toString(36) };
   return { paths: paths.reverse(), doomed };
 }
