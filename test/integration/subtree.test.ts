@@ -21,7 +21,11 @@ let client: EnsembleClient;
 
 beforeAll(async () => {
   folder = mkdtempSync(path.join(tmpdir(), "ensemble-subtree-"));
-  ensemble = await TestEnsemble.start(3, { reconfigEnabled: "true", extendedTypesEnabled: "true" });
+  ensemble = await TestEnsemble.start(3, {
+    reconfigEnabled: "true",
+    extendedTypesEnabled: "true",
+    maxSessionTimeout: 120_000,
+  });
   client = await connect(ensemble.connectString());
   writeFileSync(path.join(folder, "me.auth"), "digest:me:secret\n");
 });
@@ -234,7 +238,8 @@ test("an import that was killed is completed by the same command", async () => {
 test("an import continues by itself when its server restarts", async () => {
   const subtree = await exportNow("/many");
   const [id = 1] = await ensemble.followers();
-  const own = await connect(ensemble.connectString([id]));
+  // The session must outlast the start of the server, however busy the machine is.
+  const own = await connect(ensemble.connectString([id]), { sessionTimeoutMs: 120_000 });
   const states: string[] = [];
   own.onState((state) => states.push(state));
   const call = { ...importTo("/moved", subtree), client: own };

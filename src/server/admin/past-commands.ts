@@ -3,6 +3,7 @@
  * not serve. ZooKeeper has neither.
  */
 import { SAMPLE_SECONDS_MAX } from "../past/index.ts";
+import { refuseParameter } from "./admin-command.ts";
 import type { AdminCommand, CommandContext, CommandResult } from "./admin-command.ts";
 
 export const pastCommands: readonly AdminCommand[] = [
@@ -11,9 +12,10 @@ export const pastCommands: readonly AdminCommand[] = [
 ];
 
 function samples({ facts, parameters }: CommandContext): CommandResult {
-  const seconds = wholeNumberOf(parameters.get("seconds") ?? String(SAMPLE_SECONDS_MAX));
+  const text = parameters.get("seconds") ?? String(SAMPLE_SECONDS_MAX);
+  const seconds = wholeNumberOf(text);
   if (seconds === null || seconds < 1 || seconds > SAMPLE_SECONDS_MAX) {
-    return refuse(`'seconds' must be a whole number from 1 to ${SAMPLE_SECONDS_MAX}`);
+    return refuseParameter("seconds", `a whole number from 1 to ${SAMPLE_SECONDS_MAX}`, text);
   }
   const from = Math.floor(facts.clock.wallMs() / 1000) - seconds;
   const lists = facts.samples.read(from, seconds);
@@ -21,8 +23,9 @@ function samples({ facts, parameters }: CommandContext): CommandResult {
 }
 
 function events({ facts, parameters }: CommandContext): CommandResult {
-  const after = wholeNumberOf(parameters.get("after") ?? "0");
-  if (after === null) return refuse("'after' must be the id of an event, or 0 for all");
+  const text = parameters.get("after") ?? "0";
+  const after = wholeNumberOf(text);
+  if (after === null) return refuseParameter("after", "the id of an event, or 0 for all", text);
   return {
     data: {
       server_id: facts.reportedId,
@@ -36,8 +39,4 @@ function events({ facts, parameters }: CommandContext): CommandResult {
 
 function wholeNumberOf(text: string): number | null {
   return /^\d{1,15}$/u.test(text) ? Number(text) : null;
-}
-
-function refuse(error: string): CommandResult {
-  return { statusCode: 400, data: { error } };
 }

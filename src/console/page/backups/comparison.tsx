@@ -4,7 +4,7 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import { formatBytes, formatCount } from "../../../base/index.ts";
 import type { Change, Comparison, Excerpt } from "../../api/imports.ts";
 import { hrefOf } from "../kit/address.ts";
-import { PageTurner } from "../kit/page-turner.tsx";
+import { Pager } from "../kit/page-turner.tsx";
 import { Plain, Time, countOf } from "../kit/text.tsx";
 import type { Import } from "./use-import.ts";
 
@@ -61,14 +61,7 @@ export function ComparisonView({ of }: { readonly of: Comparison }): JSX.Element
           ))}
         </ul>
       )}
-      <PageTurner
-        staysInPlace
-        skipped={from}
-        shown={rows.length}
-        total={changes.length}
-        hasNext={from + PAGE_LENGTH < changes.length}
-        onTurn={(step) => setFrom(from + step * PAGE_LENGTH)}
-      />
+      <Pager list={{ from, total: changes.length, rows: PAGE_LENGTH }} onMove={setFrom} />
     </section>
   );
 }

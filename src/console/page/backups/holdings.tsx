@@ -5,7 +5,7 @@ import { formatBytes, formatCount, formatDuration, orDash } from "../../../base/
 import type { BackupsView, Holdings, Step } from "../../api/backups.ts";
 import { Button } from "../kit/button.tsx";
 import { Dialog } from "../kit/dialog.tsx";
-import { PageTurner } from "../kit/page-turner.tsx";
+import { Pager } from "../kit/page-turner.tsx";
 import { Grey, Plain, Problem, Time, announce, countOf, isUnknown } from "../kit/text.tsx";
 import { useAction } from "../kit/use-action.ts";
 import { Working, doneOf } from "./job.tsx";
@@ -154,14 +154,7 @@ function BaseTable({ bases }: Pick<Holdings, "bases">): JSX.Element {
           ))}
         </tbody>
       </table>
-      <PageTurner
-        staysInPlace
-        skipped={from}
-        shown={rows.length}
-        total={bases.length}
-        hasNext={from + PAGE_LENGTH < bases.length}
-        onTurn={(step) => setFrom(from + step * PAGE_LENGTH)}
-      />
+      <Pager list={{ from, total: bases.length, rows: PAGE_LENGTH }} onMove={setFrom} />
     </>
   );
 }

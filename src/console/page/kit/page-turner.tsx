@@ -10,7 +10,7 @@ interface Props {
   readonly total: number;
   readonly hasNext: boolean;
   readonly onTurn: (step: -1 | 1) => void;
-  /** For a short list within a page, which must not scroll to its top. */
+  /** Whether the window keeps its scroll position. */
   readonly staysInPlace?: boolean;
 }
 
@@ -34,5 +34,24 @@ export function PageTurner(props: Props): JSX.Element | null {
         Next
       </Button>
     </div>
+  );
+}
+
+interface PagerProps {
+  readonly list: { readonly from: number; readonly total: number; readonly rows: number };
+  readonly onMove: (from: number) => void;
+}
+
+/** The same for a short list within a page, whose pages have `rows` items each. */
+export function Pager({ list: { from, total, rows }, onMove }: PagerProps): JSX.Element {
+  return (
+    <PageTurner
+      staysInPlace
+      skipped={from}
+      shown={Math.min(rows, total - from)}
+      total={total}
+      hasNext={from + rows < total}
+      onTurn={(step) => onMove(Math.max(0, from + step * rows))}
+    />
   );
 }
