@@ -78,7 +78,7 @@ function addKubernetesOptions(command: Command): void {
     .addOption(kubernetes.conflicts(names.filter((name) => !shared.includes(name))))
     .addOption(
       new Option("--namespace <name>", "show only this namespace; repeat it for several")
-        .argParser((name: string, before: string[] = []) => [...before, name])
+        .argParser((name: string, before: string[] | undefined) => [...(before ?? []), name])
         .implies({ kubernetes: true }),
     );
 }

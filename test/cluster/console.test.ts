@@ -45,6 +45,11 @@ function shell(line: string): Promise<string> {
   return kubectl(`exec orders-0 -n ${NAMESPACE} -- ensemble shell -t 60000 ${line}`);
 }
 
+async function expectWell(plugin: ConsoleProcess): Promise<void> {
+  const look = () => plugin.first("overview", { events: 1 });
+  await expect.poll(look, PATIENCE).toMatchObject({ state: "well" });
+}
+
 /** Edits `/limits` in the browser, and waits for the user's name in the member's audit log. */
 async function editAs(user: string, plugin: ConsoleProcess): Promise<Page> {
   const page = await openPage(plugin, `${plugin.base}/tree/limits`);
@@ -99,7 +104,7 @@ describe.skipIf(!HAS_PODS)("In pods", () => {
       expect(plugin.log).toContain(`The chart's console ${OPERATOR_NAMESPACE}/${SERVICE} answers`);
       const known = [plugin.token, await page.content(), await page.context().storageState()];
       expect(JSON.stringify(known)).not.toContain(tokens.ada);
-      expect(await plugin.first("overview", { events: 1 })).toMatchObject({ state: "well" });
+      await expectWell(plugin);
 
       await page.getByRole("link", { name: "shop/orders" }).click();
       await expectText(page.getByRole("table"), /shop\/orders\s+well\s+1 of 1\s+shop\/payments/u);
@@ -128,7 +133,7 @@ describe.skipIf(!HAS_PODS)("In pods", () => {
       const plugin = await startPlugin(null, `orders -n ${NAMESPACE}`);
       await editAs(await kubectl("auth whoami -o jsonpath={.status.userInfo.username}"), plugin);
       expect(plugin.log).toContain("The console runs on this machine");
-      expect(await plugin.first("overview", { events: 1 })).toMatchObject({ state: "well" });
+      await expectWell(plugin);
     });
 
     test("a backup is taken, and a deleted node comes back, with the caller's rights", async () => {

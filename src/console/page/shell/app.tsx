@@ -100,7 +100,7 @@ function Top({ session, current }: { session?: SessionView; current?: string }):
                 {session.lacks.read === undefined ? "read-only" : "no values"}
               </span>
             )}
-            <span class="name weak">
+            <span class="name weak" title={session.name}>
               <Plain text={session.name} />
             </span>
             <Button look="quiet" onClick={() => setShowsHelp(true)}>
