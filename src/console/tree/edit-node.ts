@@ -64,6 +64,13 @@ function changeAsRead(
   // For the servers, this version matches any.
   if (version === -1) throw new ConsoleError("badInput", "Expected the version that was read");
   return site.changeAs(caller.name, async (client) => {
+    // Servers let `super` write it, but the members would not change, and clients would be misled.
+    if (client.chroot + path === "/zookeeper/config") {
+      throw new ConsoleError(
+        "badInput",
+        "The servers write this node: use 'reconfig' in the shell",
+      );
+    }
     await client.sync(path);
     const stat = await client.exists(path);
     if (stat === null) throw conflict(`deleted '${path}'`);

@@ -96,7 +96,13 @@ test("a save is refused for a node that was replaced, although the version is th
     value,
   });
   await expect(save).rejects.toThrow("somebody has replaced '/twice'");
+});
+
+test("the servers' own nodes are neither deleted nor edited", async () => {
   await expect(editor.call("countDoomed", { path: "/zookeeper" })).rejects.toThrow("servers need");
+  const value = { encoding: "text", content: "" } as const;
+  const edit = { path: "/zookeeper/config", created: "0x0", version: 0, value };
+  await expect(editor.call("setValue", edit)).rejects.toThrow("use 'reconfig'");
 });
 
 test("requests of other sites are refused, even with the token", async () => {
