@@ -12,17 +12,20 @@ const PLOT_STYLES = resolve(ROOT, "node_modules/uplot/dist/uPlot.min.css");
 
 export async function buildPage(): Promise<PageFiles> {
   const scripts = await bundleScripts();
-  const read = (file: string): string => readFileSync(file, "utf8");
+  const read = (file: string): string => readFileSync(file, "utf8").replaceAll("\r\n", "\n");
   const styles = [
     PLOT_STYLES,
     ...globSync(`${FOLDER}/*.css`),
     ...globSync(`${FOLDER}/*/*.css`).sort(),
   ];
+  // Styles and icon are in the HTML, so that the first paint waits for no second request.
+  const icon = `data:image/svg+xml;base64,${btoa(read(`${FOLDER}/icon.svg`))}`;
+  const html = read(`${FOLDER}/index.html`)
+    .replace("<style>", () => `<style>${styles.map(read).join("\n")}`)
+    .replace(/"(?:\.\.\/)?icon\.svg"/gu, `"${icon}"`);
   return {
     ...Object.fromEntries(scripts.map(({ fileName, code }) => [fileName, code])),
-    "index.html": read(`${FOLDER}/index.html`),
-    "icon.svg": read(`${FOLDER}/icon.svg`),
-    "console.css": styles.map(read).join("\n"),
+    "index.html": html,
     "licences.txt": formatNotices(sourcesOf(scripts)),
   };
 }

@@ -25,7 +25,7 @@ import { encodeSetData } from "./raw-frames.ts";
 import type { Side } from "./side.ts";
 import { openWorkspace } from "./workspace.ts";
 
-const LOADS = 9;
+const LOADS = 15;
 const FRAME_SECONDS = 10;
 const changing = { nodes: 10_000, valueBytes: 20, directories: 1 };
 const million = { nodes: 1_000_000, valueBytes: 20, directories: 1 };
@@ -50,8 +50,14 @@ async function visit(page: Page, { origin, token }: ConsoleProcess, path: string
   await page.locator('[role="treeitem"][aria-selected="true"]').waitFor();
 }
 
+async function firstPaintMs(page: Page): Promise<number> {
+  const paint = "performance.getEntriesByName('first-contentful-paint')[0]?.startTime";
+  return Number(await (await page.waitForFunction(paint)).jsonValue());
+}
+
 async function measurePaint({ site, browser }: Bench): Promise<void> {
   const paints: number[] = [];
+  const floors: number[] = [];
   const rows: number[] = [];
   for (let load = 0; load < LOADS; load++) {
     const page = await openEmptyPage(browser);
@@ -59,12 +65,16 @@ async function measurePaint({ site, browser }: Bench): Promise<void> {
       if (document.querySelector('[role="treeitem"]')) window.rowsMs ??= performance.now();
     }).observe(document, { childList: true, subtree: true })`);
     await visit(page, site, "");
-    const paint = "performance.getEntriesByName('first-contentful-paint')[0]?.startTime";
-    paints.push(Number(await (await page.waitForFunction(paint)).jsonValue()));
+    paints.push(await firstPaintMs(page));
     rows.push(await page.evaluate<number>("rowsMs"));
     await page.close();
+    const plain = await openEmptyPage(browser);
+    await plain.goto(`${site.origin}/assets/missing`);
+    floors.push(await firstPaintMs(plain));
+    await plain.close();
   }
   printFigure(`first paint, median of ${LOADS}`, quantile(paints, 0.5), "ms", 200);
+  printFigure("the same for two words of plain text", quantile(floors, 0.5), "ms");
   printFigure("logged in, and the tree is shown", quantile(rows, 0.5), "ms");
 }
 

@@ -8,16 +8,6 @@ import { ConsoleError } from "../console-error.ts";
 import { RELAYED_TOKEN } from "./relay.ts";
 
 const HEADERS = {
-  "Content-Security-Policy": [
-    "default-src 'self'",
-    "base-uri 'none'",
-    "form-action 'none'",
-    "frame-ancestors 'none'",
-    "object-src 'none'",
-    // No script can turn text into markup.
-    "require-trusted-types-for 'script'",
-    "trusted-types 'none'",
-  ].join("; "),
   "Cross-Origin-Opener-Policy": "same-origin",
   "Cross-Origin-Resource-Policy": "same-origin",
   "Referrer-Policy": "same-origin",

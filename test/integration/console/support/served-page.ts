@@ -10,7 +10,7 @@ export async function expectServedPage(address: string, ensemble: string): Promi
     return response.text();
   };
   const assets = (await read("/")).match(/\/assets\/[\w.-]+/gu) ?? [];
-  expect(assets).toEqual(expect.arrayContaining(["/assets/console.js", "/assets/console.css"]));
+  expect(assets).toContain("/assets/console.js");
   for (const asset of assets) expect(await read(asset)).not.toBe("");
   const licensed = (await read("/assets/licences.txt")).match(/(?<=^\/\/ )\w+(?= \d)/gmu);
   expect(licensed).toEqual(expect.arrayContaining(["preact", "uplot"]));
