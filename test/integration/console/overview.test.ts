@@ -117,7 +117,7 @@ describeInBrowser("the overview", () => {
     for (const command of ["samples?seconds=901", "samples?seconds=0", "events?after=-1"]) {
       expect(await ask(1, command)).toMatchObject({
         status: 400,
-        error: expect.stringContaining("must be") as unknown,
+        error: expect.stringMatching(/^(seconds|after): expected .*, found /u) as unknown,
       });
     }
     const { last } = (await ask(1, "events")) as { last?: number };
