@@ -148,6 +148,20 @@ describeInBrowser("the tree", () => {
     await expectText(results, /^1 match in .*\/shop\/config\/limits\s+needle/su);
   });
 
+  test("the selection follows more keys than a browser accepts changes of the address", async () => {
+    const page = await openPage(site, "/tree/kafka/brokers/ids/1");
+    await expectText(selectedRow(page), /^1/u);
+    await page.evaluate(`(async () => {
+      const keys = Array.from({ length: 220 }, (_, at) => (at % 2 ? "ArrowUp" : "ArrowDown"));
+      for (const key of [...keys, "ArrowDown", "ArrowDown"]) {
+        document.querySelector('[role="tree"]').dispatchEvent(new KeyboardEvent("keydown", { key }));
+        for (let turn = 0; turn < 10; turn++) await undefined;
+      }
+    })()`);
+    await expectText(selectedRow(page), /^3/u);
+    await page.waitForURL(`${site.origin}/tree/kafka/brokers/ids/3`);
+  });
+
   test("a node is created with its parent's ACL, gets another, and is deleted", async () => {
     const acl = [{ perms: Perms.all, id: { scheme: "ip", id: "127.0.0.1" } }];
     await client.create("/team", "", { acl });

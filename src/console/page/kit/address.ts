@@ -18,17 +18,46 @@ export function hrefOf(page: string, path = "/", query: Record<string, string> =
   return `${BASE}/${page}${rest}${search === "" ? "" : `?${search}`}`;
 }
 
+/** Browsers ignore a page that changes its address as often as a key repeats. */
+const REPLACE_MS = 200;
+const NAVIGATED = "navigated";
+
+/** An address that the page shows already, and that the browser gets soon. */
+let pending: { readonly href: string; readonly timer: ReturnType<typeof setTimeout> } | undefined;
+
 export function navigate(href: string, { replace = false } = {}): void {
-  history[replace ? "replaceState" : "pushState"](null, "", href);
-  dispatchEvent(new Event("popstate"));
+  if (replace) {
+    pending = { href, timer: pending?.timer ?? setTimeout(writePending, REPLACE_MS) };
+  } else {
+    writePending();
+    history.pushState(null, "", href);
+  }
+  dispatchEvent(new Event(NAVIGATED));
+}
+
+function writePending(): void {
+  if (pending !== undefined) history.replaceState(null, "", pending.href);
+  dropPending();
+}
+
+function dropPending(): void {
+  clearTimeout(pending?.timer);
+  pending = undefined;
 }
 
 export function useRoute(): Route {
   const [route, setRoute] = useState(readRoute);
   useEffect(() => {
+    const listening = new AbortController();
     const update = (): void => setRoute(readRoute());
-    addEventListener("popstate", update);
-    return () => removeEventListener("popstate", update);
+    const goBack = (): void => {
+      dropPending();
+      update();
+    };
+    const { signal } = listening;
+    addEventListener(NAVIGATED, update, { signal });
+    addEventListener("popstate", goBack, { signal });
+    return () => listening.abort();
   }, []);
   return route;
 }
@@ -46,9 +75,10 @@ export function followLink(event: MouseEvent): void {
 }
 
 function readRoute(): Route {
-  const [page = "", ...names] = location.pathname.slice(BASE.length).split("/").filter(Boolean);
+  const { pathname, searchParams } = new URL(pending?.href ?? location.href, location.href);
+  const [page = "", ...names] = pathname.slice(BASE.length).split("/").filter(Boolean);
   const path = `/${names.map(decode).join("/")}`;
-  return { page, path, query: new URLSearchParams(location.search) };
+  return { page, path, query: searchParams };
 }
 
 function decode(name: string): string {
