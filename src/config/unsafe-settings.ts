@@ -4,7 +4,7 @@ import { CONFIG_KEYS } from "./keys/index.ts";
 export interface UnsafeSetting {
   readonly key: string;
   readonly value: string;
-  /** Whether it can lose data or open it to everybody in normal operation. */
+  /** True if it can lose data or open it to everybody in normal operation. */
   readonly isGrave: boolean;
   readonly harm: string;
   readonly cure: string;

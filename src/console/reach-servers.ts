@@ -27,7 +27,7 @@ export type Lack = readonly [server: string, reason: string];
 export interface Reached {
   readonly servers: readonly Server[];
   readonly lacks: readonly Lack[];
-  /** Whether a server that gave no answer may still be running. */
+  /** True if a server that gave no answer may still be running. */
   readonly hasDoubts: boolean;
 }
 

@@ -37,11 +37,17 @@ export class Site {
   readonly options: SiteOptions;
   readonly #parts = new Map<unknown, unknown>();
   #reader: Promise<EnsembleClient> | undefined;
+  #readerId: bigint | null = null;
   #calls = 0;
   #idleTimer: NodeJS.Timeout | undefined;
 
   constructor(options: SiteOptions) {
     this.options = options;
+  }
+
+  /** The id of the last session for reads; null if there was none. */
+  get readerId(): bigint | null {
+    return this.#readerId;
   }
 
   /** Returns the session that all users share for reads. Ask again for each round of reads. */
@@ -52,6 +58,7 @@ export class Site {
     };
     opening.catch(forget);
     const client = await opening;
+    this.#readerId = client.sessionId;
     if (await isUsable(client)) return client;
     forget();
     return this.reader();

@@ -76,7 +76,7 @@ export class SessionPage {
   }
 }
 
-/** Whether the id, the address, an identity or an ephemeral path has the text, in any case. */
+/** True if the id, the address, an identity or an ephemeral path has the text, in any case. */
 export function matchesFilter(
   { id, address, identities }: Pick<ListedSession, "id" | "address" | "identities">,
   filter: string,

@@ -12,11 +12,13 @@ export interface ClientsView {
   readonly sessions: readonly ListedSession[];
   /** The value of `after` for the next page; null on the last page. */
   readonly next: string | null;
+  /** The session of the console itself, if it has one. */
+  readonly own: string | null;
   readonly pageSize: number;
   readonly total: number;
   readonly matching: number;
   readonly unconnected: number;
-  /** Whether each server that may have clients has listed them. */
+  /** True if each server that may have clients has listed them. */
   readonly isComplete: boolean;
   readonly manyWatches: { readonly above: number; readonly sessions: number };
   readonly gaps: readonly Gap[];

@@ -16,7 +16,7 @@ const order = v.object({
   path: v.nullable(nodePath),
   /** `missing` only creates nodes, `overwrite` also changes them, `exact` also deletes others. */
   mode: v.picklist(["missing", "overwrite", "exact"]),
-  /** Whether the counters of sequential nodes are raised to what they were. */
+  /** True if the counters of sequential nodes are raised to what they were. */
   counters: v.boolean(),
 });
 export type ImportOrder = v.InferInput<typeof order>;

@@ -11,7 +11,7 @@ export interface Running {
 
 export interface Choice {
   readonly name: string;
-  /** Whether the archive is known to be that of another ensemble. */
+  /** True if the archive is known to be that of another ensemble. */
   readonly isForeign: boolean;
   readonly warnings: readonly string[];
 }

@@ -1,6 +1,6 @@
 /** Joins the sessions of all servers into one page. */
 import type { Answer } from "../../survey/index.ts";
-import { MANY_WATCHES, SessionPage } from "../../wire/index.ts";
+import { MANY_WATCHES, SessionPage, formatHex } from "../../wire/index.ts";
 import type { ListedSession, SessionQuery } from "../../wire/index.ts";
 import { needsRoot } from "../admin-access.ts";
 import type { ClientsView } from "../api/clients.ts";
@@ -48,6 +48,7 @@ export async function listClients(
   return {
     sessions: page.sessions,
     next: page.next,
+    own: site.readerId === null ? null : formatHex(site.readerId),
     pageSize: PAGE_SIZE,
     total: sumOf(shares, "connected") + unconnected.length,
     matching: sumOf(shares, "matching") + found.length,

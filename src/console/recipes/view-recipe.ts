@@ -25,7 +25,7 @@ export interface Viewing {
 
 export interface Viewed {
   readonly view: RecipeView;
-  /** Whether a listed node was gone, and so is missing from the view. */
+  /** True if a listed node was gone, and so is missing from the view. */
   readonly isOutdated: boolean;
 }
 

@@ -25,7 +25,7 @@ export function followNode(
     const key = `${stat.czxid}/${stat.aversion}`;
     if (access === undefined || key !== accessKey) access = await unlessDenied(client.getAcl(path));
     accessKey = key;
-    const acl = access instanceof ZkError ? CLOSED : describeAcl(access.acl, lacks.edit);
+    const acl = access instanceof ZkError ? CLOSED : describeAcl(access.acl, lacks.read);
     const aclVersion = access instanceof ZkError ? stat.aversion : access.stat.aversion;
     const shown = { path, acl, aclVersion };
     if (lacks.read !== undefined) {
@@ -53,11 +53,11 @@ function describeStat(stat: Stat): Omit<NodeView, "path" | "value" | "acl" | "ac
   };
 }
 
-/** Only an editor gets the hashes of passwords. The others see `user:x`, as from a server. */
-function describeAcl(acl: readonly Acl[], lacksEdit: string | undefined): AclEntry[] {
+/** Hashes of passwords count as values. Without that right it is `user:x`, as from a server. */
+function describeAcl(acl: readonly Acl[], lacksRead: string | undefined): AclEntry[] {
   return acl.map(({ perms, id: { scheme, id } }) => ({
     scheme,
-    id: scheme === "digest" && lacksEdit !== undefined ? id.replace(/:.*/su, ":x") : id,
+    id: scheme === "digest" && lacksRead !== undefined ? id.replace(/:.*/su, ":x") : id,
     perms: permLetters.map(([letter, bit]) => ((perms & bit) === 0 ? "" : letter)).join(""),
   }));
 }

@@ -46,7 +46,7 @@ export const writeLayouts: Readonly<Record<LockLayoutName, Layout>> = {
   kazoo: lockLayouts.kazoo,
 };
 
-/** Whether a contender of a read-write lock, in any layout, is a writer. */
+/** True if a contender of a read-write lock, in any layout, is a writer. */
 export function isWriter(child: string): boolean {
   return Object.values(readLayouts).some(({ yieldsTo }) => yieldsTo(child));
 }

@@ -61,7 +61,7 @@ export async function recognize(
   return null;
 }
 
-/** Whether a child of a recipe's path belongs to the recipe, so that no other can be below it. */
+/** True if a child of a recipe's path belongs to the recipe, so that no other can be below it. */
 export function isPartOf({ kind, path, folder }: Shape, name: string): boolean {
   if (kind === "group") return false;
   return folder !== path || kind === "semaphore" || kind === "doubleBarrier" || SEQUENCE.test(name);
@@ -152,7 +152,7 @@ function queueShape(path: string, queueLayout: QueueLayoutName): Shape {
   return { kind: "queue", path, library, doubt: null, folder, sideFolder, queueLayout };
 }
 
-/** Whether the children are the node `needed`, and at most the node `optional` besides. */
+/** True if the children are the node `needed`, and perhaps the node `optional`. */
 function consistsOf(names: readonly string[], needed: string, optional: string): boolean {
   const own = [baseName(needed), baseName(optional)];
   return names.every((name) => own.includes(name)) && names.includes(baseName(needed));

@@ -8,7 +8,7 @@ export interface CommandContext {
   readonly traceMask: TraceMask;
   /** Parameters of the query. If a name has several values, the first one counts. */
   readonly parameters: ReadonlyMap<string, string>;
-  /** Whether the caller has proved every permission on the root node. See `needsRoot`. */
+  /** True if the caller has proved every permission on the root node. See `needsRoot`. */
   readonly isRoot: boolean;
 }
 

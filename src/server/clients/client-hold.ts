@@ -26,7 +26,7 @@ export class ClientHold {
     this.#connections = connections;
   }
 
-  /** Whether requests of clients are not taken. */
+  /** True if requests of clients are not taken. */
   get isOn(): boolean {
     return this.#state !== "none";
   }

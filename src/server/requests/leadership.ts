@@ -42,7 +42,7 @@ export class Leadership {
     this.#options = options;
   }
 
-  /** Whether a hand-over runs, during which no request may go to the leader. */
+  /** True if a hand-over runs, during which no request may go to the leader. */
   get isChanging(): boolean {
     return this.#options.hold.isOn;
   }

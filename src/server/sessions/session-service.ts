@@ -181,7 +181,7 @@ export class SessionService {
     this.#serving.delete(sessionId);
   }
 
-  /** Whether a session is global, or local to this server. */
+  /** True if a session is global, or local to this server. */
   knows(sessionId: bigint): boolean {
     return this.#local.has(sessionId) || this.#host.isGlobal(sessionId);
   }

@@ -74,7 +74,7 @@ test("values and hashes reach only those with the right, and ACLs apply to all",
   };
   const seen = await Promise.all([editor, reader, looker].map(seenBy));
   expect(seen.map((each) => each.includes("plain-to-readers"))).toEqual([true, true, false]);
-  expect(seen.map((each) => each.includes(HASH))).toEqual([true, false, false]);
+  expect(seen.map((each) => each.includes(HASH))).toEqual([true, true, false]);
   expect(seen.join()).not.toContain("only-for-bob");
   const search = { path: "/", text: "plain-to" };
   expect(await looker.call("searchNames", search)).toMatchObject({ matches: [], denied: 1 });
@@ -103,6 +103,17 @@ test("the servers' own nodes are neither deleted nor edited", async () => {
   const value = { encoding: "text", content: "" } as const;
   const edit = { path: "/zookeeper/config", created: "0x0", version: 0, value };
   await expect(editor.call("setValue", edit)).rejects.toThrow("use 'reconfig'");
+});
+
+test("each console knows its own session among the clients", async () => {
+  const ownOf = async (site: ConsoleAddress) => {
+    await site.first("followNode", { path: "/app" });
+    return (await site.call("clients", { filter: "", sort: "session", after: "" })).own;
+  };
+  const [own, other] = [await ownOf(editor), await ownOf(reader)];
+  const listed = await editor.call("clients", { filter: own ?? "", sort: "session", after: "" });
+  expect(listed.sessions.map(({ id }) => id)).toEqual([own]);
+  expect(other).not.toBe(own);
 });
 
 test("requests of other sites are refused, even with the token", async () => {

@@ -119,7 +119,7 @@ describeInBrowser("clients and settings", () => {
 
     await page.getByRole("searchbox").fill("ORDER-17");
     await expectText(page.getByRole("heading", { level: 2 }), /^1 of \d+ sessions/u);
-    expect(page.url()).toBe(`${site.origin}/clients?filter=ORDER-17`);
+    await page.waitForURL(`${site.origin}/clients?filter=ORDER-17`);
     await page.getByRole("link", { name: "/shop/locks/order-17" }).click();
     await page.getByRole("link", { name: idOf(holder) }).click();
     await expectText(rowOf(page, idOf(holder)), /127\.0\.0\.1:\d+\s+digest:shop\s+1\s+30 s/u);

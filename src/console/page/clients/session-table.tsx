@@ -71,7 +71,8 @@ function Row(props: { session: ListedSession } & Pick<Props, "view" | "onEnd">):
     <>
       <tr class={isOpen ? "is-open" : undefined}>
         <th scope="row" class="mono">
-          {id} {session.isLocal && <span class="badge">local</span>}
+          {id} {session.isLocal && <span class="badge">local</span>}{" "}
+          {id === view.own && <span class="badge accent">this console</span>}
         </th>
         <td class="client-address">
           <Address session={session} isComplete={view.isComplete} />

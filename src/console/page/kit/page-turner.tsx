@@ -10,7 +10,7 @@ interface Props {
   readonly total: number;
   readonly hasNext: boolean;
   readonly onTurn: (step: -1 | 1) => void;
-  /** Whether the window keeps its scroll position. */
+  /** True if the window keeps its scroll position. */
   readonly staysInPlace?: boolean;
 }
 

@@ -7,7 +7,7 @@ import type { Input, Result } from "./request.ts";
 export interface Asked<Value> {
   /** The last result. It stays during a failure, and until a new input has its own. */
   readonly result: Value | undefined;
-  /** Whether the result belongs to the present input. */
+  /** True if the result belongs to the present input. */
   readonly isCurrent: boolean;
   readonly failure: Failure | undefined;
   readonly reload: () => void;

@@ -5,7 +5,7 @@ import type { Line, Plots } from "../../api/overview.ts";
 export interface ChartOptions {
   readonly lines: number;
   readonly format: (value: number) => string;
-  /** Whether the axis has only whole numbers. */
+  /** True if the axis has only whole numbers. */
   readonly isWhole: boolean;
   /** Gets the step under the pointer, or null. */
   readonly onPoint: (step: number | null) => void;

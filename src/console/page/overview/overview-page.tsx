@@ -59,7 +59,7 @@ export function OverviewPage(): JSX.Element {
   );
 }
 
-/** Whether a value has stayed the same for too long, as in a tab that was hidden. */
+/** True if a value has stayed the same for too long, as in a tab that was hidden. */
 function useIsOld(value: unknown): boolean {
   const [old, setOld] = useState<unknown>(null);
   useEffect(() => {

@@ -6,7 +6,7 @@ import { Failure, LOGIN_NEEDED, requestOwn } from "../kit/request.ts";
 import { Problem } from "../kit/text.tsx";
 
 export interface LoginState {
-  /** Whether the token of the address is being checked. */
+  /** True if the token of the address is being checked. */
   readonly isChecking: boolean;
   /** Where a token comes from; null if no login is needed. */
   readonly hint: string | null;
