@@ -68,9 +68,9 @@ export const handOverMutations: readonly Mutation[] = [
     edits: [
       {
         file: processor,
-        find: "    this.#sessions.suspend();\n    this.#options.audit?.reset();\n",
+        find: "    this.sessions.suspend();\n    this.#options.audit?.reset();\n",
         replace:
-          "    this.#sessions.suspend();\n    this.#options.audit?.reset();\n" +
+          "    this.sessions.suspend();\n    this.#options.audit?.reset();\n" +
           "    this.#watches = new WatchTable();\n" +
           "    const { skipAcl, clickHouse } = this.#options.config;\n" +
           "    this.#reads = new ReadService(this.#replica.tree, this.#watches, { skipAcl, clickHouse });\n",

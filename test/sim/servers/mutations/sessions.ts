@@ -31,8 +31,8 @@ export const sessionMutations: readonly Mutation[] = [
     edits: [
       {
         file: "src/server/sessions/session-service.ts",
-        find: "new SessionIds(options.sid, options.clock.wallMs(), (id) => {",
-        replace: "new SessionIds(options.sid, 1, (id) => {\n      if (id !== 0n) return false;",
+        find: "new SessionIds(options.sid, options.clock.wallMs(), (id) => this.knows(id));",
+        replace: "new SessionIds(options.sid, 1, () => false);",
       },
     ],
   },
