@@ -27,6 +27,13 @@ const LEADER_TRIED = /Learner - (?:Unexpected exception, retries exceeded|Failed
  * another thread.
  */
 const SNAPSHOT_RACE = /\[main\] WARN {2}o\.a\.z\.s\.DataTree - Message:Digests are not matching/u;
+/**
+ * A ZooKeeper server may also report a mismatch while it replays its log over a snapshot that it
+ * wrote during writes. That is accepted only with ZooKeeper voters: no Ensemble server has sent
+ * them any data then. The disks of all servers are still verified and compared.
+ */
+const OWN_REPLAY =
+  /\[main\] \w+ +o\.a\.z\.s\.DataTree - (?:First digest mismatch|Message: Digests are)/u;
 /** ZooKeeper followers interrupt their own threads when they stop following. */
 const OBSERVER_GONE = /LearnerHandler - Ignoring unexpected exception/u;
 
@@ -159,11 +166,14 @@ await describeWithPeers("Observers at followers", install, () => {
     test("all disks hold the same state, and no server has logged an unexpected error", async () => {
       await killAndCompareDisks(group);
       const complaints = await group.complaints();
+      const isOwnReplay = (line: string): boolean => voters === "apache" && OWN_REPLAY.test(line);
       const isUsual = (line: string): boolean =>
-        LEADER_TRIED.test(line) || SNAPSHOT_RACE.test(line);
+        LEADER_TRIED.test(line) || SNAPSHOT_RACE.test(line) || isOwnReplay(line);
       expect(complaints.filter((line) => !isUsual(line))).toEqual([]);
       const warnings = await unusualWarnings(group);
-      expect(warnings.filter((line) => !OBSERVER_GONE.test(line))).toEqual([]);
+      expect(warnings.filter((line) => !OBSERVER_GONE.test(line) && !isOwnReplay(line))).toEqual(
+        [],
+      );
     });
   });
 });
