@@ -36,8 +36,8 @@ export interface AdminCommand {
   /** Whether the server must be serving clients. @default true */
   readonly needsServer?: boolean;
   /**
-   * Whether the caller must have every permission on the root node. With `optional`, only a caller
-   * who sends credentials must.
+   * True if the caller needs every permission on the root node. With `optional`, only a caller
+   * who sends credentials needs them.
    *
    * @default false
    */
