@@ -1,7 +1,11 @@
 /**
  * The newest votes that arrived before this server began to look: it had a role, or waited for its
  * disk. Their senders will not repeat them soon.
+ *
+ * Only the votes of looking servers are kept. Any other vote is a late answer from the last
+ * election, and may name the leader that has just ended. The next election asks again.
  */
+import { PeerState } from "../wire/index.ts";
 import type { Notification } from "../wire/index.ts";
 
 interface EarlyVote {
@@ -13,7 +17,8 @@ export class EarlyVotes {
   readonly #votes = new Map<bigint, EarlyVote>();
 
   keep(from: bigint, notification: Notification, atMs: number): void {
-    this.#votes.set(from, { notification, atMs });
+    if (notification.state === PeerState.looking) this.#votes.set(from, { notification, atMs });
+    else this.#votes.delete(from);
   }
 
   clear(): void {

@@ -213,7 +213,7 @@ export class Election {
   #receiveSettled(from: bigint, vote: Vote): void {
     if (vote.electionEpoch === this.#round) {
       this.#votes.set(from, vote);
-      if (this.#isElected(this.#votes, vote)) {
+      if (this.#isElected(this.#votes, vote) || this.#hasTakenOver(from, vote)) {
         this.#decide(vote);
         return;
       }
@@ -222,6 +222,14 @@ export class Election {
     if (!this.#isElected(this.#settled, vote)) return;
     this.#round = vote.electionEpoch;
     this.#decide(vote);
+  }
+
+  /**
+   * Whether the target of a hand-over reports that it leads. A voter that is late needs no quorum
+   * to confirm this, because the former leader may have stopped and can no longer answer.
+   */
+  #hasTakenOver(from: bigint, { state }: Vote): boolean {
+    return from === this.#wanted?.leader && state === PeerState.leading;
   }
 
   /** Whether a quorum of `votes` names the leader of `vote`, and that server claims to lead. */

@@ -254,6 +254,13 @@ test("a vote that came while the disk was busy is not lost", () => {
   expect(peer.dials).toEqual(["2 as 3"]);
 });
 
+test("late answers from the last election do not elect a leader that is gone", () => {
+  const peer = activeFollower(1);
+  peer.vote(3, { leader: 3, epoch: 1, state: PeerState.leading });
+  peer.vote(2, { leader: 3, epoch: 1, state: PeerState.following });
+  expect(peer.closed(1).peer.role).toBe("looking");
+});
+
 test("a proposal that was never logged is not part of the next vote", () => {
   const peer = followerAt(1).persist();
   peer.receive(1, "diff", 0n);

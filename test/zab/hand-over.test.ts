@@ -214,6 +214,37 @@ test("a vote that arrives before HANDOVER counts", () => {
   expect(peer.peer.role).toBe("leading");
 });
 
+test("late answers from the last election do not lead back to the former leader", () => {
+  const peer = activeFollower(1);
+  peer.vote(3, { leader: 3, epoch: 1, state: PeerState.leading });
+  peer.vote(2, { leader: 3, epoch: 1, state: PeerState.following });
+  peer.receive(1, "handOver", 0n, noticeFor2);
+  expect(peer.dials).toEqual([]);
+  const vote = { leader: 2, epoch: 1, round: 2 };
+  expect(peer.vote(2, vote).vote(3, vote).dials).toEqual(["2 as 3"]);
+});
+
+test("a voter that is late follows the target although the former leader has stopped", () => {
+  const peer = activeFollower(1).propose(1, z(1, 1)).receive(1, "commit", z(1, 1));
+  peer.step((core) => {
+    const packet = { type: PacketType.handOver, zxid: z(1, 1), authInfo: null };
+    core.receivePacket(1, { ...packet, data: noticeFor2 });
+  });
+  const vote = { leader: 2, zxid: z(1, 1), epoch: 1, round: 2 };
+  // The votes are outdated before the disk is done.
+  peer.vote(2, vote).vote(3, vote).wait(300).persist();
+  expect(peer.peer.role).toBe("looking");
+  peer.vote(2, { ...vote, epoch: 2, state: PeerState.leading });
+  expect(peer.dials).toEqual(["2 as 3"]);
+});
+
+test("after HANDOVER, any other server that claims to lead needs a quorum", () => {
+  const peer = activeFollower(1).receive(1, "handOver", 0n, noticeFor2);
+  peer.vote(3, { leader: 3, epoch: 2, round: 2, state: PeerState.leading });
+  peer.vote(2, { leader: 2, epoch: 1, round: 1, state: PeerState.leading });
+  expect(peer.peer.role).toBe("looking");
+});
+
 test("after HANDOVER, an observer follows the target at once", () => {
   const peer = activeFollower(1, { sid: 9, observers: [9] });
   if (peer.peer.role === "looking") {
