@@ -44,6 +44,7 @@ export type { StoreKeys } from "./open-store.ts";
 export { runApart } from "./run-apart.ts";
 export { Schedule } from "./schedule.ts";
 export { createIdentity } from "./seal-keys.ts";
+export { isEncrypted } from "./sealed-store.ts";
 export { StatusServer } from "./status-server.ts";
 export type { ArchiveStore } from "./store.ts";
 export { Upkeep } from "./upkeep.ts";

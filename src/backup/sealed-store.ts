@@ -121,7 +121,7 @@ export class SealedStore implements ArchiveStore {
   async #agree(): Promise<void> {
     if (this.#isAgreed) return;
     if (this.encrypts) await this.#store.create(NOTE_NAME, [Buffer.from("{}\n")]);
-    else if ((await readIfExists(this.#store, NOTE_NAME)) !== null) {
+    else if (await isEncrypted(this.#store)) {
       throw new BackupError(
         "usage",
         `The archive ${this.title} is encrypted: expected the public keys of its readers as ` +
@@ -130,6 +130,11 @@ export class SealedStore implements ArchiveStore {
     }
     this.#isAgreed = true;
   }
+}
+
+/** Whether writers need a key. That holds for the archives of all ensembles in the store. */
+export async function isEncrypted(store: ArchiveStore): Promise<boolean> {
+  return (await readIfExists(store, NOTE_NAME)) !== null;
 }
 
 /** Returns the key that encrypts the content of one object with this name and header. */

@@ -4,6 +4,7 @@ import {
   createBase,
   currentFolder,
   findStretches,
+  isEncrypted,
   isOwnPath,
   joinStretches,
   listEnsembles,
@@ -38,6 +39,9 @@ const CATCH_UP_MS = 1500;
 const AHEAD =
   "The archive has newer transactions than the servers. " +
   "It belongs to another ensemble, or the servers have lost data.";
+const PLAIN =
+  "The archive is not encrypted. After an encrypted backup, archivers without a key could not " +
+  "write to it. Start the console without --identity and --recipient.";
 
 export class ArchiveBackups implements Backups {
   readonly fullRestore: string;
@@ -87,10 +91,11 @@ export class ArchiveBackups implements Backups {
 
   readonly backUp = async (): Promise<void> => {
     const { name, ensemble, warnings, isForeign, zxid } = await this.#choose();
-    if (isForeign || (await this.#isAhead((await this.#list(ensemble)).end, zxid))) {
-      const reason = isForeign ? warnings.join(" ") : AHEAD;
-      throw new ConsoleError("conflict", `No backup was made. ${reason}`);
-    }
+    const reason =
+      (isForeign && warnings.join(" ")) ||
+      ((await this.#isAhead((await this.#list(ensemble)).end, zxid)) && AHEAD) ||
+      ((await this.#wouldBeginEncryption()) && PLAIN);
+    if (reason !== false) throw new ConsoleError("conflict", `No backup was made. ${reason}`);
     await createBase({ ...this.#options, name });
   };
 
@@ -150,6 +155,12 @@ export class ArchiveBackups implements Backups {
   async #isAhead(end: Moment | undefined, zxid: bigint | null): Promise<boolean> {
     if (end === undefined || zxid === null || end.zxid <= zxid) return false;
     return end.zxid > ((await askRunning(this.#options.target))?.zxid ?? end.zxid);
+  }
+
+  async #wouldBeginEncryption(): Promise<boolean> {
+    const { store } = this.#options;
+    if (store.encrypts !== true || (await isEncrypted(store))) return false;
+    return (await listEnsembles(store)).length > 0;
   }
 
   async #others(): Promise<string[]> {

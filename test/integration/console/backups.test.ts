@@ -6,8 +6,10 @@ import type { Page } from "playwright-core";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import {
   FolderStore,
+  createIdentity,
   findMembers,
   findStretches,
+  isEncrypted,
   openArchive,
   runArchiver,
 } from "../../../src/backup/index.ts";
@@ -256,6 +258,25 @@ describeInBrowser("backups", () => {
     const foreign = { archive: "other", warnings: warning("the data of another ensemble") };
     expect(await named.call("backups", {})).toMatchObject(foreign);
     await expect(named.call("backUp", {})).rejects.toThrow("No backup was made");
+  });
+
+  test("a backup with a key encrypts a new archive, and never a plain one", async () => {
+    const place = mkdtempSync(join(tmpdir(), "archive-"));
+    onTestFinished(() => rmSync(place, { recursive: true }));
+    const [key, empty] = [join(place, "key"), join(place, "archive")];
+    await createIdentity(key);
+    const [plain, sealed] = await Promise.all([
+      startAnother(ensemble.connectString(), "--archive", folder, "--identity", key),
+      startAnother(ensemble.connectString(), "--archive", empty, "--identity", key),
+    ]);
+    await expect(plain.call("backUp", {})).rejects.toThrow("The archive is not encrypted");
+    expect(await isEncrypted(new FolderStore(folder))).toBe(false);
+
+    await finish(sealed.call("backUp", {}));
+    expect(await isEncrypted(new FolderStore(empty))).toBe(true);
+    await put("/sealed", "later");
+    await finish(sealed.call("backUp", {}));
+    expect(await sealed.call("backups", {})).toMatchObject({ bases: { length: 2 } });
   });
 
   test("without an archive, the page says how to get one", async () => {
