@@ -29,8 +29,9 @@ const LEADER_TRIED = /Learner - (?:Unexpected exception, retries exceeded|Failed
 const SNAPSHOT_RACE = /\[main\] WARN {2}o\.a\.z\.s\.DataTree - Message:Digests are not matching/u;
 /**
  * A ZooKeeper server may also report a mismatch while it replays its log over a snapshot that it
- * wrote during writes. That is accepted only with ZooKeeper voters: no Ensemble server has sent
- * them any data then. The disks of all servers are still verified and compared.
+ * wrote during writes. A lone 3.9.5 under load did so for 3 of 910 snapshots. That is accepted only
+ * with ZooKeeper voters: no Ensemble server has sent them any data then. The disks of all servers
+ * are still verified and compared.
  */
 const OWN_REPLAY =
   /\[main\] \w+ +o\.a\.z\.s\.DataTree - (?:First digest mismatch|Message: Digests are)/u;
