@@ -155,12 +155,17 @@ class Simulation {
     this.#failToConverge();
   }
 
-  /** Returns whether every server serves and has exactly the committed history. */
+  /**
+   * Returns whether every server serves, in one epoch, and has exactly the committed history. A
+   * late acknowledgement can put a replaced leader into service for a moment.
+   */
   #isConverged(): boolean {
     const { servers, checkers } = this.#world;
     const { committed } = checkers;
+    const epoch = servers[0]?.peer?.currentEpoch;
     return servers.every(({ peer, state }) => {
-      return peer?.isServing === true && isSame(labelled(state), committed);
+      const isServing = peer?.isServing === true && peer.currentEpoch === epoch;
+      return isServing && isSame(labelled(state), committed);
     });
   }
 
