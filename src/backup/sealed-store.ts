@@ -132,7 +132,7 @@ export class SealedStore implements ArchiveStore {
   }
 }
 
-/** Whether writers need a key. That holds for the archives of all ensembles in the store. */
+/** True if writers need a key. This applies to the archives of all ensembles in the store. */
 export async function isEncrypted(store: ArchiveStore): Promise<boolean> {
   return (await readIfExists(store, NOTE_NAME)) !== null;
 }

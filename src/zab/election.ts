@@ -225,7 +225,7 @@ export class Election {
   }
 
   /**
-   * Whether the target of a hand-over reports that it leads. A voter that is late needs no quorum
+   * True if the target of a hand-over reports that it leads. A voter that is late needs no quorum
    * to confirm this, because the former leader may have stopped and can no longer answer.
    */
   #hasTakenOver(from: bigint, { state }: Vote): boolean {

@@ -91,11 +91,10 @@ export class ArchiveBackups implements Backups {
 
   readonly backUp = async (): Promise<void> => {
     const { name, ensemble, warnings, isForeign, zxid } = await this.#choose();
-    const reason =
-      (isForeign && warnings.join(" ")) ||
-      ((await this.#isAhead((await this.#list(ensemble)).end, zxid)) && AHEAD) ||
-      ((await this.#wouldBeginEncryption()) && PLAIN);
-    if (reason !== false) throw new ConsoleError("conflict", `No backup was made. ${reason}`);
+    if (isForeign) throw refusal(warnings.join(" "));
+    const { end } = await this.#list(ensemble);
+    if (await this.#isAhead(end, zxid)) throw refusal(AHEAD);
+    if (await this.#wouldBeginEncryption()) throw refusal(PLAIN);
     await createBase({ ...this.#options, name });
   };
 
@@ -169,4 +168,8 @@ export class ArchiveBackups implements Backups {
     const advice = "To restore from one of them, start the console with --ensemble and its name.";
     return [`This place has only other archives: ${names.join(", ")}. ${advice}`];
   }
+}
+
+function refusal(reason: string): ConsoleError {
+  return new ConsoleError("conflict", `No backup was made. ${reason}`);
 }
