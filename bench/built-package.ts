@@ -5,7 +5,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import path from "node:path";
 import { fileURLToPath } from "node:url";
-import { runCommand } from "../test/compat/support/run-command.ts";
+import { runCommand } from "../test/support/processes/run-command.ts";
 
 const root = fileURLToPath(new URL("..", import.meta.url));
 

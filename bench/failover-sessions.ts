@@ -9,7 +9,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import type { EnsembleClient } from "../src/client/index.ts";
-import { waitUntilServing } from "../test/compat/support/server-process.ts";
+import { waitUntilServing } from "../test/support/processes/server-process.ts";
 import { connect } from "../test/support/strict-client.ts";
 import { describeMachine } from "./machine.ts";
 import { formatCount, parseNumber } from "./numbers.ts";

@@ -9,7 +9,7 @@
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
-import { waitUntilServing } from "../test/compat/support/server-process.ts";
+import { waitUntilServing } from "../test/support/processes/server-process.ts";
 import { FailoverWriters } from "./failover-writers.ts";
 import { describeMachine } from "./machine.ts";
 import { formatCount, median, parseNumber } from "./numbers.ts";

@@ -8,7 +8,7 @@
  */
 import { writeFileSync } from "node:fs";
 import { parseArgs } from "node:util";
-import { askServerMode } from "../test/compat/support/four-letter-word.ts";
+import { askServerMode } from "../test/support/clients/four-letter-word.ts";
 import { parseNumber } from "./numbers.ts";
 import { readProcessUsage } from "./process-usage.ts";
 import { RawConnection } from "./raw-connection.ts";

@@ -1,6 +1,6 @@
 /** Describes the machine that a benchmark ran on, for the head of its report. */
 import { cpus, loadavg, release, totalmem, type } from "node:os";
-import { runCommand } from "../test/compat/support/run-command.ts";
+import { runCommand } from "../test/support/processes/run-command.ts";
 import { formatCount } from "./numbers.ts";
 
 /** Returns lines of "name: value" that describe this machine and its runtimes. */

@@ -6,7 +6,7 @@
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
-import { findFreePorts } from "../test/compat/support/ports.ts";
+import { findFreePorts } from "../test/support/processes/ports.ts";
 import {
   connectTo,
   createNodes,

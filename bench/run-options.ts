@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import path from "node:path";
 import { isDeepStrictEqual, parseArgs } from "node:util";
-import type { ZooCfg } from "../test/compat/support/member-layout.ts";
+import type { ZooCfg } from "../test/support/ensemble/member-layout.ts";
 import { parseCount, parseNumber } from "./numbers.ts";
 import type { ContenderName } from "./rows/contender.ts";
 import { Guard, RECORD_PAGE } from "./rows/guard.ts";

@@ -5,8 +5,8 @@
 import { mkdirSync, mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
-import { installApacheZooKeeper } from "../test/compat/support/apache-zookeeper.ts";
-import { MissingToolError } from "../test/compat/support/missing-tools.ts";
+import { installApacheZooKeeper } from "../test/support/installs/apache-zookeeper.ts";
+import { MissingToolError } from "../test/support/installs/missing-tools.ts";
 import { buildPackage, findBuiltPackage } from "./built-package.ts";
 import { startEtcd } from "./etcd/cluster.ts";
 import { installEtcd } from "./etcd/install.ts";

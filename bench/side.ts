@@ -5,12 +5,12 @@
 import path from "node:path";
 import { buildPackage } from "./built-package.ts";
 import type { BuiltPackage } from "./built-package.ts";
-import { startApacheServer } from "../test/compat/support/apache-zookeeper.ts";
-import { startEnsembleServer } from "../test/compat/support/ensemble-server.ts";
-import { connectStringOf, layOutEnsemble } from "../test/compat/support/member-layout.ts";
-import type { MemberLayout, ZooCfg } from "../test/compat/support/member-layout.ts";
-import { waitUntilServing } from "../test/compat/support/server-process.ts";
-import type { ServerProcess } from "../test/compat/support/server-process.ts";
+import { startApacheServer } from "../test/support/installs/apache-zookeeper.ts";
+import { startEnsembleServer } from "../test/support/ensemble/ensemble-server.ts";
+import { connectStringOf, layOutEnsemble } from "../test/support/ensemble/member-layout.ts";
+import type { MemberLayout, ZooCfg } from "../test/support/ensemble/member-layout.ts";
+import { waitUntilServing } from "../test/support/processes/server-process.ts";
+import type { ServerProcess } from "../test/support/processes/server-process.ts";
 
 /** The two sides: `ours` are Ensemble servers, `apache` are ZooKeeper servers. */
 export const SideName = { ours: "ours", apache: "apache" } as const;

@@ -5,7 +5,7 @@
  */
 import path from "node:path";
 import { parseArgs } from "node:util";
-import type { ZooCfg } from "../test/compat/support/member-layout.ts";
+import type { ZooCfg } from "../test/support/ensemble/member-layout.ts";
 import { buildPackage } from "./built-package.ts";
 import { runLoad } from "./load-run.ts";
 import type { Address, LoadOptions } from "./load-run.ts";

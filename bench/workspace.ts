@@ -6,8 +6,8 @@
 import { mkdirSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
-import { cacheFolder } from "../test/compat/support/cache.ts";
-import { killAllServers } from "../test/compat/support/server-process.ts";
+import { cacheFolder } from "../test/support/installs/cache.ts";
+import { killAllServers } from "../test/support/processes/server-process.ts";
 
 /** A folder to work in. */
 export interface Workspace {

@@ -2,9 +2,9 @@
 import { createHash } from "node:crypto";
 import { readFileSync, readdirSync } from "node:fs";
 import path from "node:path";
-import { cachedPath, installOnce } from "../../test/compat/support/cache.ts";
-import { requireTools } from "../../test/compat/support/missing-tools.ts";
-import { runCommand } from "../../test/compat/support/run-command.ts";
+import { cachedPath, installOnce } from "../../test/support/installs/cache.ts";
+import { requireTools } from "../../test/support/installs/missing-tools.ts";
+import { runCommand } from "../../test/support/processes/run-command.ts";
 
 const MODULE = path.join(import.meta.dirname, "go");
 const BUILD_MS_MAX = 20 * 60_000;

@@ -3,7 +3,7 @@ import { writeFileSync } from "node:fs";
 import path from "node:path";
 import { createSecureContext } from "node:tls";
 import type { SecureContext } from "node:tls";
-import type { ZooCfg } from "../../test/compat/support/member-layout.ts";
+import type { ZooCfg } from "../../test/support/ensemble/member-layout.ts";
 import { TestAuthority } from "../../test/support/certificates.ts";
 
 export interface TlsFiles {

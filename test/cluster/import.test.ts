@@ -5,7 +5,7 @@
  */
 import { load as loadYaml } from "js-yaml";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { superUser } from "../compat/support/tree-dump.ts";
+import { superUser } from "../support/checks/tree-dump.ts";
 import {
   EnsembleOnCluster,
   installOperator,

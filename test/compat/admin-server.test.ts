@@ -6,10 +6,10 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { EnsembleClient } from "../../src/client/index.ts";
 import { connect } from "../support/strict-client.ts";
-import { askAdmin, askAdminJson, enableAdminServers } from "./support/admin-client.ts";
-import { ServerGroup } from "./support/server-group.ts";
-import type { ServerKind } from "./support/server-group.ts";
-import { superUser } from "./support/tree-dump.ts";
+import { askAdmin, askAdminJson, enableAdminServers } from "../support/clients/admin-client.ts";
+import { ServerGroup } from "../support/ensemble/server-group.ts";
+import type { ServerKind } from "../support/ensemble/server-group.ts";
+import { superUser } from "../support/checks/tree-dump.ts";
 
 const ALIASES = [
   ...["configuration", "conf", "config", "connection_stat_reset", "crst", "connections", "cons"],

@@ -7,9 +7,9 @@ import {
   installApacheZooKeeper,
   runZkCli,
   startApacheEnsemble,
-} from "./support/apache-zookeeper.ts";
-import type { ApacheEnsemble } from "./support/apache-zookeeper.ts";
-import { askFourLetterWord, askServerMode } from "./support/four-letter-word.ts";
+} from "../support/installs/apache-zookeeper.ts";
+import type { ApacheEnsemble } from "../support/installs/apache-zookeeper.ts";
+import { askFourLetterWord, askServerMode } from "../support/clients/four-letter-word.ts";
 import { installKazoo, runKazoo } from "./support/kazoo.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
 

@@ -9,10 +9,10 @@ import { expect, test } from "vitest";
 import { openAcl } from "../../src/client/index.ts";
 import type { CreateModeName } from "../../src/client/index.ts";
 import { connect } from "../support/strict-client.ts";
-import { installApacheZooKeeper } from "./support/apache-zookeeper.ts";
+import { installApacheZooKeeper } from "../support/installs/apache-zookeeper.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
-import { ServerGroup } from "./support/server-group.ts";
-import type { ServerKind } from "./support/server-group.ts";
+import { ServerGroup } from "../support/ensemble/server-group.ts";
+import type { ServerKind } from "../support/ensemble/server-group.ts";
 
 const modes: readonly CreateModeName[] = [
   "persistentSequential",

@@ -11,7 +11,7 @@ import { TestEnsemble, eventually } from "../integration/support/test-ensemble.t
 import { connect } from "../support/strict-client.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
 import { installS3Server, startS3Server } from "./support/s3-server.ts";
-import type { ServerProcess } from "./support/server-process.ts";
+import type { ServerProcess } from "../support/processes/server-process.ts";
 
 /** Together more than a part of an upload, and nothing that can be compressed. */
 const LARGE_NODES = 12;

@@ -9,11 +9,11 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { CommandRun } from "../integration/support/command-run.ts";
 import { eventually } from "../integration/support/test-ensemble.ts";
 import { connect } from "../support/strict-client.ts";
-import { installApacheZooKeeper } from "./support/apache-zookeeper.ts";
+import { installApacheZooKeeper } from "../support/installs/apache-zookeeper.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
-import { untilSameDisks } from "./support/same-state.ts";
-import { ServerGroup } from "./support/server-group.ts";
-import type { ServerKind } from "./support/server-group.ts";
+import { untilSameDisks } from "../support/checks/same-state.ts";
+import { ServerGroup } from "../support/ensemble/server-group.ts";
+import type { ServerKind } from "../support/ensemble/server-group.ts";
 
 const kinds: readonly ServerKind[] = ["apache", "apache-3.8"];
 const installers = (["3.9", "3.8"] as const).map((line) => () => installApacheZooKeeper(line));

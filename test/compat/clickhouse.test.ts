@@ -8,9 +8,9 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { installClickHouse, runClickHouse } from "./support/chdb.ts";
-import { connectTo } from "./support/mixed-use.ts";
+import { connectTo } from "../support/checks/mixed-use.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
-import { ServerGroup } from "./support/server-group.ts";
+import { ServerGroup } from "../support/ensemble/server-group.ts";
 
 const checks = fileURLToPath(new URL("clickhouse/checks.py", import.meta.url));
 const replicated = "engine=ReplicatedMergeTree";

@@ -22,10 +22,10 @@ import {
   installApacheZooKeeper,
   startApacheEnsemble,
   startApacheServer,
-} from "./support/apache-zookeeper.ts";
-import type { ApacheEnsemble } from "./support/apache-zookeeper.ts";
+} from "../support/installs/apache-zookeeper.ts";
+import type { ApacheEnsemble } from "../support/installs/apache-zookeeper.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
-import type { ServerProcess } from "./support/server-process.ts";
+import type { ServerProcess } from "../support/processes/server-process.ts";
 
 const INSTALL_TIMEOUT_MS = 400_000;
 const SESSION_TIMEOUT_MS = 30_000;

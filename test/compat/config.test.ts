@@ -13,13 +13,13 @@ import { Perms, ZkError } from "../../src/client/index.ts";
 import type { EnsembleClient } from "../../src/client/index.ts";
 import { ConfigError, parseServerConfig } from "../../src/config/index.ts";
 import { connect } from "../support/strict-client.ts";
-import { installApacheZooKeeper } from "./support/apache-zookeeper.ts";
+import { installApacheZooKeeper } from "../support/installs/apache-zookeeper.ts";
 import { CONFIG_PROBES } from "./support/config-probes.ts";
 import type { ConfigProbe } from "./support/config-probes.ts";
-import { askFourLetterWord } from "./support/four-letter-word.ts";
+import { askFourLetterWord } from "../support/clients/four-letter-word.ts";
 import { startJavaProgram } from "./support/java-program.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
-import { ServerGroup } from "./support/server-group.ts";
+import { ServerGroup } from "../support/ensemble/server-group.ts";
 
 const program = fileURLToPath(new URL("java/ConfigCheck.java", import.meta.url));
 

@@ -5,9 +5,9 @@ import type { ImportOrder } from "../../src/console/api/imports.ts";
 import { ConsoleProcess } from "../integration/console/support/console-process.ts";
 import { finish } from "../integration/console/support/finish-job.ts";
 import { connect } from "../support/strict-client.ts";
-import { installApacheZooKeeper } from "./support/apache-zookeeper.ts";
+import { installApacheZooKeeper } from "../support/installs/apache-zookeeper.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
-import { ServerGroup } from "./support/server-group.ts";
+import { ServerGroup } from "../support/ensemble/server-group.ts";
 
 await describeWithPeers("Backups in the console", [() => installApacheZooKeeper("3.9")], () => {
   test("a backup of ZooKeeper brings back a node while its clients stay", async () => {

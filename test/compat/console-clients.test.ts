@@ -3,10 +3,10 @@ import { expect, onTestFinished, test } from "vitest";
 import { formatHex } from "../../src/wire/index.ts";
 import { ConsoleProcess } from "../integration/console/support/console-process.ts";
 import { connect } from "../support/strict-client.ts";
-import { enableAdminServers } from "./support/admin-client.ts";
-import { installApacheZooKeeper } from "./support/apache-zookeeper.ts";
+import { enableAdminServers } from "../support/clients/admin-client.ts";
+import { installApacheZooKeeper } from "../support/installs/apache-zookeeper.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
-import { ServerGroup } from "./support/server-group.ts";
+import { ServerGroup } from "../support/ensemble/server-group.ts";
 
 const PATIENTLY = { timeout: 60_000 };
 

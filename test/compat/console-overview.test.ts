@@ -3,9 +3,9 @@ import { appendFile } from "node:fs/promises";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { ConsoleProcess } from "../integration/console/support/console-process.ts";
 import { connect } from "../support/strict-client.ts";
-import { installApacheZooKeeper } from "./support/apache-zookeeper.ts";
+import { installApacheZooKeeper } from "../support/installs/apache-zookeeper.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
-import { ServerGroup } from "./support/server-group.ts";
+import { ServerGroup } from "../support/ensemble/server-group.ts";
 
 const patient = { timeout: 60_000, interval: 200 };
 

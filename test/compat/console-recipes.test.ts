@@ -3,11 +3,11 @@ import { beforeAll, describe, expect, test } from "vitest";
 import { Group, Lock, Semaphore, connect } from "../../src/index.ts";
 import type { EnsembleClient } from "../../src/index.ts";
 import { ConsoleProcess } from "../integration/console/support/console-process.ts";
-import { installApacheZooKeeper } from "./support/apache-zookeeper.ts";
+import { installApacheZooKeeper } from "../support/installs/apache-zookeeper.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
 import { recipePrograms, startRecipePeer } from "./support/recipe-peer.ts";
 import type { RecipePeer } from "./support/recipe-peer.ts";
-import { ServerGroup } from "./support/server-group.ts";
+import { ServerGroup } from "../support/ensemble/server-group.ts";
 
 const WAIT = { timeout: 60_000 };
 const needs = [installApacheZooKeeper, recipePrograms.curator, recipePrograms.kazoo];

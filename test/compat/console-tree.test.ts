@@ -3,9 +3,9 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import type { EnsembleClient } from "../../src/client/index.ts";
 import { ConsoleProcess } from "../integration/console/support/console-process.ts";
 import { connect } from "../support/strict-client.ts";
-import { installApacheZooKeeper } from "./support/apache-zookeeper.ts";
+import { installApacheZooKeeper } from "../support/installs/apache-zookeeper.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
-import { ServerGroup } from "./support/server-group.ts";
+import { ServerGroup } from "../support/ensemble/server-group.ts";
 
 await describeWithPeers("The console's tree on ZooKeeper", [installApacheZooKeeper], () => {
   let group: ServerGroup;

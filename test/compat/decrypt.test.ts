@@ -8,10 +8,10 @@ import { linesOf } from "../cli/support/run-commands.ts";
 import { idOf, writeKeys } from "../support/disk-keys.ts";
 import { connect } from "../support/strict-client.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
-import { installApacheZooKeeper } from "./support/apache-zookeeper.ts";
+import { installApacheZooKeeper } from "../support/installs/apache-zookeeper.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
-import { ServerGroup } from "./support/server-group.ts";
-import { dumpTree, superUser } from "./support/tree-dump.ts";
+import { ServerGroup } from "../support/ensemble/server-group.ts";
+import { dumpTree, superUser } from "../support/checks/tree-dump.ts";
 
 await describeWithPeers("Decrypted files", [() => installApacheZooKeeper("3.9")], () => {
   test("of a killed server give ZooKeeper the same tree", async () => {

@@ -9,7 +9,7 @@
  * difference it prints the shortest sequence of operations that shows it, and exits with code 1.
  */
 import { parseArgs } from "node:util";
-import { installApacheZooKeeper } from "./support/apache-zookeeper.ts";
+import { installApacheZooKeeper } from "../support/installs/apache-zookeeper.ts";
 import { startComparedPair } from "./support/compared-pair.ts";
 import { describeDifference } from "./support/comparison.ts";
 import { randomOperations } from "./support/random-operations.ts";

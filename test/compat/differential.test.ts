@@ -4,7 +4,7 @@
  */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { JuteWriter, OpCode, writeAuthPacket } from "../../src/wire/index.ts";
-import { installApacheZooKeeper } from "./support/apache-zookeeper.ts";
+import { installApacheZooKeeper } from "../support/installs/apache-zookeeper.ts";
 import { startComparedPair } from "./support/compared-pair.ts";
 import type { ComparedPair } from "./support/compared-pair.ts";
 import { describeDifference } from "./support/comparison.ts";

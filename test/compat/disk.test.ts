@@ -6,14 +6,14 @@ import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
 import { removeUnfinishedSnapshot } from "./support/apache-snapshots.ts";
-import { installApacheZooKeeper } from "./support/apache-zookeeper.ts";
+import { installApacheZooKeeper } from "../support/installs/apache-zookeeper.ts";
 import { busyTreeConfig, leaveSession, writeRound } from "./support/busy-tree.ts";
-import { RawSession } from "./support/raw-session.ts";
+import { RawSession } from "../support/clients/raw-session.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
-import { ServerGroup } from "./support/server-group.ts";
-import type { ServerKind } from "./support/server-group.ts";
-import { dumpTree } from "./support/tree-dump.ts";
-import type { TreeDump } from "./support/tree-dump.ts";
+import { ServerGroup } from "../support/ensemble/server-group.ts";
+import type { ServerKind } from "../support/ensemble/server-group.ts";
+import { dumpTree } from "../support/checks/tree-dump.ts";
+import type { TreeDump } from "../support/checks/tree-dump.ts";
 
 /** Transactions per snapshot, so few that each round of writes takes several snapshots. */
 const SNAPSHOT_EVERY = 60;

@@ -3,8 +3,8 @@ import { appendFileSync } from "node:fs";
 import { expect, onTestFinished, test } from "vitest";
 import { connect } from "../../src/client/index.ts";
 import { runDoctor } from "../integration/support/run-doctor.ts";
-import { findFreePorts } from "./support/ports.ts";
-import { ServerGroup } from "./support/server-group.ts";
+import { findFreePorts } from "../support/processes/ports.ts";
+import { ServerGroup } from "../support/ensemble/server-group.ts";
 
 const like = (pattern: RegExp | string): unknown => expect.stringMatching(pattern);
 

@@ -9,15 +9,15 @@ import { expect, test } from "vitest";
 import { METRIC_ROWS } from "../../src/server/metrics/metric-table.ts";
 import { TestAuthority } from "../support/certificates.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
-import { askAdmin, askAdminJson, enableAdminServers } from "./support/admin-client.ts";
-import { installApacheZooKeeper } from "./support/apache-zookeeper.ts";
+import { askAdmin, askAdminJson, enableAdminServers } from "../support/clients/admin-client.ts";
+import { installApacheZooKeeper } from "../support/installs/apache-zookeeper.ts";
 import { limits, putLoad, strandedCount } from "./support/figure-load.ts";
 import type { LoadedServer } from "./support/figure-load.ts";
-import type { ZooCfg } from "./support/member-layout.ts";
-import { findFreePorts } from "./support/ports.ts";
+import type { ZooCfg } from "../support/ensemble/member-layout.ts";
+import { findFreePorts } from "../support/processes/ports.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
-import { ServerGroup } from "./support/server-group.ts";
-import type { ServerKind } from "./support/server-group.ts";
+import { ServerGroup } from "../support/ensemble/server-group.ts";
+import type { ServerKind } from "../support/ensemble/server-group.ts";
 
 type Figures = Readonly<Record<string, unknown>>;
 

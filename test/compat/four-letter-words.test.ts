@@ -5,9 +5,9 @@
 import { afterAll, describe, expect, test } from "vitest";
 import type { EnsembleClient } from "../../src/client/index.ts";
 import { connect } from "../support/strict-client.ts";
-import { askFourLetterWord } from "./support/four-letter-word.ts";
-import { ServerGroup } from "./support/server-group.ts";
-import type { ServerKind } from "./support/server-group.ts";
+import { askFourLetterWord } from "../support/clients/four-letter-word.ts";
+import { ServerGroup } from "../support/ensemble/server-group.ts";
+import type { ServerKind } from "../support/ensemble/server-group.ts";
 
 const WORDS = [
   ...["conf", "cons", "crst", "dirs", "dump", "envi", "gtmk", "hash", "isro", "mntr", "ruok"],

@@ -5,12 +5,12 @@
  */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { connect } from "../support/strict-client.ts";
-import { askAdminJson, enableAdminServers } from "./support/admin-client.ts";
-import { installApacheZooKeeper } from "./support/apache-zookeeper.ts";
-import { expectSameTrees } from "./support/mixed-use.ts";
+import { askAdminJson, enableAdminServers } from "../support/clients/admin-client.ts";
+import { installApacheZooKeeper } from "../support/installs/apache-zookeeper.ts";
+import { expectSameTrees } from "../support/checks/mixed-use.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
-import { ServerGroup } from "./support/server-group.ts";
-import { superUser } from "./support/tree-dump.ts";
+import { ServerGroup } from "../support/ensemble/server-group.ts";
+import { superUser } from "../support/checks/tree-dump.ts";
 
 const APACHE = [1, 2];
 const OURS = 3;

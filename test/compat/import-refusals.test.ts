@@ -4,12 +4,12 @@
 import { describe, expect, onTestFinished, test } from "vitest";
 import { NetworkMemberAccess } from "../../src/operator/index.ts";
 import { connect } from "../support/strict-client.ts";
-import { installApacheZooKeeper } from "./support/apache-zookeeper.ts";
+import { installApacheZooKeeper } from "../support/installs/apache-zookeeper.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
 import { runAdopt } from "./support/run-adopt.ts";
-import { ServerGroup } from "./support/server-group.ts";
-import { superUser } from "./support/tree-dump.ts";
-import type { ZooCfg } from "./support/member-layout.ts";
+import { ServerGroup } from "../support/ensemble/server-group.ts";
+import { superUser } from "../support/checks/tree-dump.ts";
+import type { ZooCfg } from "../support/ensemble/member-layout.ts";
 
 const never = new AbortController().signal;
 

@@ -7,12 +7,12 @@ import { afterEach, expect, test } from "vitest";
 import { registerInspect } from "../../src/cli/index.ts";
 import { runCommands } from "../cli/support/run-commands.ts";
 import { removeUnfinishedSnapshot } from "./support/apache-snapshots.ts";
-import { installApacheZooKeeper } from "./support/apache-zookeeper.ts";
+import { installApacheZooKeeper } from "../support/installs/apache-zookeeper.ts";
 import { busyTreeConfig, writeRound } from "./support/busy-tree.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
-import { runCommand } from "./support/run-command.ts";
-import { inspect } from "./support/same-state.ts";
-import { ServerGroup } from "./support/server-group.ts";
+import { runCommand } from "../support/processes/run-command.ts";
+import { inspect } from "../support/checks/same-state.ts";
+import { ServerGroup } from "../support/ensemble/server-group.ts";
 
 async function runTool(className: string, args: readonly string[]): Promise<string> {
   const { classPath } = await installApacheZooKeeper();

@@ -5,11 +5,11 @@
  */
 import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { installApacheZooKeeper, runZkCliCommands } from "./support/apache-zookeeper.ts";
-import type { ZkCliOutput } from "./support/apache-zookeeper.ts";
+import { installApacheZooKeeper, runZkCliCommands } from "../support/installs/apache-zookeeper.ts";
+import type { ZkCliOutput } from "../support/installs/apache-zookeeper.ts";
 import { installJavaCompiler, startJavaProgram } from "./support/java-program.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
-import { ServerGroup } from "./support/server-group.ts";
+import { ServerGroup } from "../support/ensemble/server-group.ts";
 
 const clientCheck = fileURLToPath(new URL("java/ClientCheck.java", import.meta.url));
 

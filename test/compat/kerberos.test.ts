@@ -13,14 +13,14 @@ import { nodeTransport } from "../../src/client/transport-node.ts";
 import { TicketSource } from "../../src/kerberos/index.ts";
 import { nullLogger } from "../../src/observe/index.ts";
 import { kdcThat } from "../kerberos/support/fake-kdc.ts";
-import { installApacheZooKeeper, startApacheServer } from "./support/apache-zookeeper.ts";
-import { startEnsembleServer } from "./support/ensemble-server.ts";
+import { installApacheZooKeeper, startApacheServer } from "../support/installs/apache-zookeeper.ts";
+import { startEnsembleServer } from "../support/ensemble/ensemble-server.ts";
 import { installJavaCompiler, startJavaProgram } from "./support/java-program.ts";
 import { installKerberosKazoo } from "./support/kazoo.ts";
 import { TestKdc, requireKdc } from "./support/kdc.ts";
-import { layOutEnsemble } from "./support/member-layout.ts";
+import { layOutEnsemble } from "../support/ensemble/member-layout.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
-import type { ServerProcess } from "./support/server-process.ts";
+import type { ServerProcess } from "../support/processes/server-process.ts";
 import { ENTRY_POINT } from "../support/entry-point.ts";
 
 const accessCheck = fileURLToPath(new URL("java/AccessCheck.java", import.meta.url));

@@ -9,16 +9,16 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { dumpTree } from "../integration/support/tree-dump.ts";
 import { Workload } from "../integration/support/workload.ts";
 import { findViolations } from "../integration/support/write-history.ts";
-import { installApacheZooKeeper } from "./support/apache-zookeeper.ts";
+import { installApacheZooKeeper } from "../support/installs/apache-zookeeper.ts";
 import { installKazoo } from "./support/kazoo.ts";
-import { formatZooCfg } from "./support/member-layout.ts";
-import type { ZooCfg } from "./support/member-layout.ts";
+import { formatZooCfg } from "../support/ensemble/member-layout.ts";
+import type { ZooCfg } from "../support/ensemble/member-layout.ts";
 import { MigrationPage } from "./support/migration-page.ts";
-import { expectSameTrees } from "./support/mixed-use.ts";
+import { expectSameTrees } from "../support/checks/mixed-use.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
 import { Resident, untouched } from "./support/resident.ts";
-import { ServerGroup } from "./support/server-group.ts";
-import { superUser } from "./support/tree-dump.ts";
+import { ServerGroup } from "../support/ensemble/server-group.ts";
+import { superUser } from "../support/checks/tree-dump.ts";
 
 const [OLD, NEW, NEXT] = [
   [1, 2, 3],

@@ -8,8 +8,8 @@ import {
   startMirror,
 } from "../integration/support/mirror-site.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
-import { installApacheZooKeeper, startApacheServer } from "./support/apache-zookeeper.ts";
-import { connectStringOf, layOutEnsemble } from "./support/member-layout.ts";
+import { installApacheZooKeeper, startApacheServer } from "../support/installs/apache-zookeeper.ts";
+import { connectStringOf, layOutEnsemble } from "../support/ensemble/member-layout.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
 
 const lines = ["3.6", "3.9"] as const;

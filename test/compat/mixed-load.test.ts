@@ -9,11 +9,15 @@ import { dumpTree, formatDump } from "../integration/support/tree-dump.ts";
 import type { TreeDump } from "../integration/support/tree-dump.ts";
 import { Workload } from "../integration/support/workload.ts";
 import { findViolations } from "../integration/support/write-history.ts";
-import { installApacheZooKeeper } from "./support/apache-zookeeper.ts";
+import { installApacheZooKeeper } from "../support/installs/apache-zookeeper.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
-import { expectSameDigests, killAndCompareDisks, untilLevel } from "./support/same-state.ts";
-import { ServerGroup } from "./support/server-group.ts";
-import type { ServerKind } from "./support/server-group.ts";
+import {
+  expectSameDigests,
+  killAndCompareDisks,
+  untilLevel,
+} from "../support/checks/same-state.ts";
+import { ServerGroup } from "../support/ensemble/server-group.ts";
+import type { ServerKind } from "../support/ensemble/server-group.ts";
 
 const kinds: readonly ServerKind[] = ["apache", "ensemble", "apache-3.8", "apache", "ensemble"];
 /** Milliseconds of load under each leader. */

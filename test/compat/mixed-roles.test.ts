@@ -16,12 +16,12 @@ import {
   readTxnHeader,
 } from "../../src/wire/index.ts";
 import { unusualWarnings } from "./support/apache-warnings.ts";
-import { installApacheZooKeeper } from "./support/apache-zookeeper.ts";
-import { connectTo, expectSameTrees, moveSession, useAll } from "./support/mixed-use.ts";
+import { installApacheZooKeeper } from "../support/installs/apache-zookeeper.ts";
+import { connectTo, expectSameTrees, moveSession, useAll } from "../support/checks/mixed-use.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
-import { killAndCompareDisks } from "./support/same-state.ts";
-import { ServerGroup } from "./support/server-group.ts";
-import type { ServerKind } from "./support/server-group.ts";
+import { killAndCompareDisks } from "../support/checks/same-state.ts";
+import { ServerGroup } from "../support/ensemble/server-group.ts";
+import type { ServerKind } from "../support/ensemble/server-group.ts";
 import { busyTreeConfig, writeRound } from "./support/busy-tree.ts";
 
 const kinds: readonly ServerKind[] = ["apache", "apache-3.8", "ensemble", "apache", "ensemble"];

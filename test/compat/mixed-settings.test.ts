@@ -6,13 +6,13 @@
 import { readFile, writeFile } from "node:fs/promises";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { JuteWriter, OpCode, openAcl, writeCreateRequest } from "../../src/wire/index.ts";
-import { installApacheZooKeeper } from "./support/apache-zookeeper.ts";
-import { connectTo, expectSameTrees, useAll } from "./support/mixed-use.ts";
-import { RawSession } from "./support/raw-session.ts";
+import { installApacheZooKeeper } from "../support/installs/apache-zookeeper.ts";
+import { connectTo, expectSameTrees, useAll } from "../support/checks/mixed-use.ts";
+import { RawSession } from "../support/clients/raw-session.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
-import { killAndCompareDisks } from "./support/same-state.ts";
-import { ServerGroup } from "./support/server-group.ts";
-import { superUser } from "./support/tree-dump.ts";
+import { killAndCompareDisks } from "../support/checks/same-state.ts";
+import { ServerGroup } from "../support/ensemble/server-group.ts";
+import { superUser } from "../support/checks/tree-dump.ts";
 
 const APACHE = [1, 2];
 const OURS = 3;

@@ -5,15 +5,15 @@
  */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { unusualWarnings } from "./support/apache-warnings.ts";
-import { installApacheZooKeeper } from "./support/apache-zookeeper.ts";
-import { askFourLetterWord } from "./support/four-letter-word.ts";
+import { installApacheZooKeeper } from "../support/installs/apache-zookeeper.ts";
+import { askFourLetterWord } from "../support/clients/four-letter-word.ts";
 import { busyTreeConfig } from "./support/busy-tree.ts";
-import { connectTo, expectSameTrees, moveSession, useAll } from "./support/mixed-use.ts";
-import { findFreePorts } from "./support/ports.ts";
+import { connectTo, expectSameTrees, moveSession, useAll } from "../support/checks/mixed-use.ts";
+import { findFreePorts } from "../support/processes/ports.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
-import { killAndCompareDisks } from "./support/same-state.ts";
-import { ServerGroup } from "./support/server-group.ts";
-import type { ServerKind } from "./support/server-group.ts";
+import { killAndCompareDisks } from "../support/checks/same-state.ts";
+import { ServerGroup } from "../support/ensemble/server-group.ts";
+import type { ServerKind } from "../support/ensemble/server-group.ts";
 
 const VOTERS = [1, 2, 3];
 const OBSERVER = 4;

@@ -5,11 +5,11 @@
  */
 import { afterEach, expect, test } from "vitest";
 import { connect } from "../support/strict-client.ts";
-import { installApacheZooKeeper } from "./support/apache-zookeeper.ts";
+import { installApacheZooKeeper } from "../support/installs/apache-zookeeper.ts";
 import { leaveSession } from "./support/busy-tree.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
-import { ServerGroup } from "./support/server-group.ts";
-import { dumpTree, superUser } from "./support/tree-dump.ts";
+import { ServerGroup } from "../support/ensemble/server-group.ts";
+import { dumpTree, superUser } from "../support/checks/tree-dump.ts";
 
 const lines = ["3.4", "3.5"] as const;
 const peers = lines.map((line) => () => installApacheZooKeeper(line));

@@ -6,7 +6,7 @@ import { afterEach, expect, test } from "vitest";
 import { otherClients, runClientProgram } from "./support/other-clients.ts";
 import type { Command } from "./support/other-clients.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
-import { ServerGroup } from "./support/server-group.ts";
+import { ServerGroup } from "../support/ensemble/server-group.ts";
 
 const config = { extendedTypesEnabled: true };
 

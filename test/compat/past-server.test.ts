@@ -6,7 +6,7 @@ import { CommandRun } from "../integration/support/command-run.ts";
 import { TestEnsemble, eventually } from "../integration/support/test-ensemble.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { connect } from "../support/strict-client.ts";
-import { installApacheZooKeeper, runZkCliCommands } from "./support/apache-zookeeper.ts";
+import { installApacheZooKeeper, runZkCliCommands } from "../support/installs/apache-zookeeper.ts";
 import { installKazoo, runKazoo } from "./support/kazoo.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
 

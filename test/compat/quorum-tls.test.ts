@@ -10,10 +10,10 @@ import { systemClock } from "../../src/main/system-clock.ts";
 import { checkSurroundings } from "../../src/server/index.ts";
 import { TestAuthority } from "../support/certificates.ts";
 import { MountedSecret } from "../support/mounted-secret.ts";
-import { installApacheZooKeeper } from "./support/apache-zookeeper.ts";
-import { connectTo } from "./support/mixed-use.ts";
+import { installApacheZooKeeper } from "../support/installs/apache-zookeeper.ts";
+import { connectTo } from "../support/checks/mixed-use.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
-import { ServerGroup } from "./support/server-group.ts";
+import { ServerGroup } from "../support/ensemble/server-group.ts";
 
 const MODES = {
   plain: "",

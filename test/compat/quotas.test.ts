@@ -2,11 +2,11 @@
 import { expect, test } from "vitest";
 import { JuteReader, OpCode } from "../../src/wire/index.ts";
 import { createBody, deleteBody, pathBody, setDataBody } from "../tree/support/leader-rig.ts";
-import { installApacheZooKeeper } from "./support/apache-zookeeper.ts";
-import { RawSession } from "./support/raw-session.ts";
+import { installApacheZooKeeper } from "../support/installs/apache-zookeeper.ts";
+import { RawSession } from "../support/clients/raw-session.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
-import { ServerGroup } from "./support/server-group.ts";
-import type { ServerKind } from "./support/server-group.ts";
+import { ServerGroup } from "../support/ensemble/server-group.ts";
+import type { ServerKind } from "../support/ensemble/server-group.ts";
 
 const quota = "/zookeeper/quota/a";
 const stats = `${quota}/zookeeper_stats`;

@@ -10,12 +10,12 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import type { EnsembleClient, MembershipChange } from "../../src/client/index.ts";
 import { eventually } from "../integration/support/test-ensemble.ts";
 import { connect } from "../support/strict-client.ts";
-import { installApacheZooKeeper, runZkCliCommands } from "./support/apache-zookeeper.ts";
+import { installApacheZooKeeper, runZkCliCommands } from "../support/installs/apache-zookeeper.ts";
 import { installKazoo, runKazoo } from "./support/kazoo.ts";
-import type { MemberLayout } from "./support/member-layout.ts";
+import type { MemberLayout } from "../support/ensemble/member-layout.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
-import { ServerGroup } from "./support/server-group.ts";
-import type { ServerKind } from "./support/server-group.ts";
+import { ServerGroup } from "../support/ensemble/server-group.ts";
+import type { ServerKind } from "../support/ensemble/server-group.ts";
 
 const config = { reconfigEnabled: true, skipACL: "yes" };
 

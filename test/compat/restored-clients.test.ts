@@ -13,7 +13,7 @@ import { formatHex } from "../../src/wire/index.ts";
 import { CommandRun } from "../integration/support/command-run.ts";
 import { TestEnsemble, eventually } from "../integration/support/test-ensemble.ts";
 import { connect } from "../support/strict-client.ts";
-import { installApacheZooKeeper } from "./support/apache-zookeeper.ts";
+import { installApacheZooKeeper } from "../support/installs/apache-zookeeper.ts";
 import { installJavaCompiler } from "./support/java-program.ts";
 import { installKazoo } from "./support/kazoo.ts";
 import { describeWithPeers } from "./support/real-peers.ts";

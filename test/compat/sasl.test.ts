@@ -12,16 +12,16 @@ import { connect } from "../../src/client/index.ts";
 import { JuteReader, JuteWriter, OpCode, Xid, writeAuthPacket } from "../../src/wire/index.ts";
 import { respond } from "../support/digest-md5-client.ts";
 import type { ResponseOptions } from "../support/digest-md5-client.ts";
-import { installApacheZooKeeper, startApacheServer } from "./support/apache-zookeeper.ts";
-import { startEnsembleServer } from "./support/ensemble-server.ts";
+import { installApacheZooKeeper, startApacheServer } from "../support/installs/apache-zookeeper.ts";
+import { startEnsembleServer } from "../support/ensemble/ensemble-server.ts";
 import { installJavaCompiler, startJavaProgram } from "./support/java-program.ts";
 import { installKazoo, runKazoo } from "./support/kazoo.ts";
-import { layOutEnsemble } from "./support/member-layout.ts";
-import type { ZooCfg } from "./support/member-layout.ts";
-import { RawSession } from "./support/raw-session.ts";
-import type { RawFrame } from "./support/raw-session.ts";
+import { layOutEnsemble } from "../support/ensemble/member-layout.ts";
+import type { ZooCfg } from "../support/ensemble/member-layout.ts";
+import { RawSession } from "../support/clients/raw-session.ts";
+import type { RawFrame } from "../support/clients/raw-session.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
-import type { ServerProcess } from "./support/server-process.ts";
+import type { ServerProcess } from "../support/processes/server-process.ts";
 
 const accessCheck = fileURLToPath(new URL("java/AccessCheck.java", import.meta.url));
 

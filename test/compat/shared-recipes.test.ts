@@ -21,11 +21,11 @@ import { inAnySession } from "../../src/recipes/patience.ts";
 import { ScriptSite, UNTIL_FINISHED, whenQueued } from "../integration/support/script-site.ts";
 import { eventually } from "../integration/support/test-ensemble.ts";
 import { freezeProcess } from "../support/freeze-process.ts";
-import { installApacheZooKeeper } from "./support/apache-zookeeper.ts";
+import { installApacheZooKeeper } from "../support/installs/apache-zookeeper.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
 import { recipePrograms, startRecipePeer } from "./support/recipe-peer.ts";
 import type { RecipePeer } from "./support/recipe-peer.ts";
-import { ServerGroup } from "./support/server-group.ts";
+import { ServerGroup } from "../support/ensemble/server-group.ts";
 
 const LIBRARIES = ["curator", "kazoo"] as const;
 /** What we hold, and what the other library holds. One of a semaphore's two permits is taken. */

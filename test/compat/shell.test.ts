@@ -5,12 +5,12 @@
  */
 import { beforeAll, expect, test } from "vitest";
 import { testShellOn } from "../cli/shell/support/shell-stories.ts";
-import { installApacheZooKeeper, runZkCliScript } from "./support/apache-zookeeper.ts";
+import { installApacheZooKeeper, runZkCliScript } from "../support/installs/apache-zookeeper.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
-import { runCommand } from "./support/run-command.ts";
-import type { CommandResult } from "./support/run-command.ts";
-import { ServerGroup } from "./support/server-group.ts";
-import { dumpTree, superUser } from "./support/tree-dump.ts";
+import { runCommand } from "../support/processes/run-command.ts";
+import type { CommandResult } from "../support/processes/run-command.ts";
+import { ServerGroup } from "../support/ensemble/server-group.ts";
+import { dumpTree, superUser } from "../support/checks/tree-dump.ts";
 import { ENTRY_POINT } from "../support/entry-point.ts";
 
 const script = String.raw`# words

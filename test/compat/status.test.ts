@@ -12,10 +12,10 @@ import { sumLoad } from "../../src/survey/load/sum-load.ts";
 import { systemClock } from "../../src/main/system-clock.ts";
 import { formatHex } from "../../src/wire/index.ts";
 import { connect } from "../support/strict-client.ts";
-import { installApacheZooKeeper } from "./support/apache-zookeeper.ts";
-import { findFreePorts } from "./support/ports.ts";
+import { installApacheZooKeeper } from "../support/installs/apache-zookeeper.ts";
+import { findFreePorts } from "../support/processes/ports.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
-import { ServerGroup } from "./support/server-group.ts";
+import { ServerGroup } from "../support/ensemble/server-group.ts";
 
 const patient = { timeoutMs: 30_000 };
 

@@ -7,10 +7,10 @@ import path from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { CommandRun } from "../integration/support/command-run.ts";
 import { connect } from "../support/strict-client.ts";
-import { installApacheZooKeeper } from "./support/apache-zookeeper.ts";
-import { findFreePorts } from "./support/ports.ts";
+import { installApacheZooKeeper } from "../support/installs/apache-zookeeper.ts";
+import { findFreePorts } from "../support/processes/ports.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
-import { ServerGroup } from "./support/server-group.ts";
+import { ServerGroup } from "../support/ensemble/server-group.ts";
 
 const kinds = ["apache", "ensemble"] as const;
 type Kind = (typeof kinds)[number];

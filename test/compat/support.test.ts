@@ -3,12 +3,12 @@ import { mkdtemp, readFile, readdir, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
-import { installApacheZooKeeper } from "./support/apache-zookeeper.ts";
-import { installOnce } from "./support/cache.ts";
+import { installApacheZooKeeper } from "../support/installs/apache-zookeeper.ts";
+import { installOnce } from "../support/installs/cache.ts";
 import { installKazoo } from "./support/kazoo.ts";
-import { layOutEnsemble } from "./support/member-layout.ts";
-import { MissingToolError, findMissingTools } from "./support/missing-tools.ts";
-import { findFreePorts } from "./support/ports.ts";
+import { layOutEnsemble } from "../support/ensemble/member-layout.ts";
+import { MissingToolError, findMissingTools } from "../support/installs/missing-tools.ts";
+import { findFreePorts } from "../support/processes/ports.ts";
 
 let folder: string;
 

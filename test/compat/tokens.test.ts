@@ -3,11 +3,11 @@ import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { connect } from "../support/strict-client.ts";
 import { EXPECTED, SigningKey, WEB, keySetOf } from "../support/token-issuer.ts";
-import { installApacheZooKeeper } from "./support/apache-zookeeper.ts";
+import { installApacheZooKeeper } from "../support/installs/apache-zookeeper.ts";
 import { installJavaCompiler, startJavaProgram } from "./support/java-program.ts";
 import { installKazoo, runKazoo } from "./support/kazoo.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
-import { ServerGroup } from "./support/server-group.ts";
+import { ServerGroup } from "../support/ensemble/server-group.ts";
 
 const key = new SigningKey("RS256");
 const [expired, valid] = [key.token({ exp: 1 }), key.token()];

@@ -1,7 +1,7 @@
 /** Limits per identity on a running server: a real client, a reload, the report and the metrics. */
 import { appendFileSync } from "node:fs";
 import { expect, onTestFinished, test } from "vitest";
-import { askAdminJson } from "../compat/support/admin-client.ts";
+import { askAdminJson } from "../support/clients/admin-client.ts";
 import { connect } from "../support/strict-client.ts";
 import { startInProcess } from "./support/in-process-server.ts";
 

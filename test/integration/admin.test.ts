@@ -8,10 +8,10 @@ import type { AddressInfo } from "node:net";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import type { EnsembleClient } from "../../src/client/index.ts";
 import { formatHex } from "../../src/wire/index.ts";
-import { askAdmin, askAdminJson } from "../compat/support/admin-client.ts";
-import type { ZooCfg } from "../compat/support/member-layout.ts";
-import { findFreePorts } from "../compat/support/ports.ts";
-import { superUser } from "../compat/support/tree-dump.ts";
+import { askAdmin, askAdminJson } from "../support/clients/admin-client.ts";
+import type { ZooCfg } from "../support/ensemble/member-layout.ts";
+import { findFreePorts } from "../support/processes/ports.ts";
+import { superUser } from "../support/checks/tree-dump.ts";
 import { connect } from "../support/strict-client.ts";
 import { TestEnsemble, eventually } from "./support/test-ensemble.ts";
 

@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { connect as connectTls } from "node:tls";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { OpCode, Xid } from "../../src/wire/index.ts";
-import { askAdminJson } from "../compat/support/admin-client.ts";
+import { askAdminJson } from "../support/clients/admin-client.ts";
 import { TestAuthority } from "../support/certificates.ts";
 import type { Credentials } from "../support/certificates.ts";
 import { MountedSecret, fingerprintOf } from "../support/mounted-secret.ts";

@@ -23,7 +23,7 @@ import { seededRandom, randomInt } from "../../src/base/index.ts";
 import type { EnsembleClient } from "../../src/client/index.ts";
 import { isNextZxid } from "../../src/storage/index.ts";
 import { formatHex, payloadZxid } from "../../src/wire/index.ts";
-import { runCommand } from "../compat/support/run-command.ts";
+import { runCommand } from "../support/processes/run-command.ts";
 import { connect } from "../support/strict-client.ts";
 import { CommandRun } from "./support/command-run.ts";
 import { TestEnsemble, eventually } from "./support/test-ensemble.ts";

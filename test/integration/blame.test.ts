@@ -7,7 +7,7 @@ import { registerBackup, registerBlame, registerInspect } from "../../src/cli/in
 import type { EnsembleClient } from "../../src/client/index.ts";
 import { formatHex } from "../../src/wire/index.ts";
 import { runCommands } from "../cli/support/run-commands.ts";
-import { runCommand } from "../compat/support/run-command.ts";
+import { runCommand } from "../support/processes/run-command.ts";
 import { connect } from "../support/strict-client.ts";
 import { CommandRun } from "./support/command-run.ts";
 import { TestEnsemble, eventually } from "./support/test-ensemble.ts";

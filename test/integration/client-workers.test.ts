@@ -5,7 +5,7 @@ import { join } from "node:path";
 import type { Worker } from "node:worker_threads";
 import { expect, onTestFinished, test } from "vitest";
 import { OpCode } from "../../src/wire/index.ts";
-import { askFourLetterWord, askServerMode } from "../compat/support/four-letter-word.ts";
+import { askFourLetterWord, askServerMode } from "../support/clients/four-letter-word.ts";
 import { WarningLogger } from "../storage/support/storage-world.ts";
 import { TestAuthority } from "../support/certificates.ts";
 import type { Credentials } from "../support/certificates.ts";

@@ -9,7 +9,7 @@ import {
   registerSubtree,
 } from "../../src/cli/index.ts";
 import { linesOf } from "../cli/support/run-commands.ts";
-import { runCommand } from "../compat/support/run-command.ts";
+import { runCommand } from "../support/processes/run-command.ts";
 import { connect } from "../support/strict-client.ts";
 import { startInProcess } from "./support/in-process-server.ts";
 

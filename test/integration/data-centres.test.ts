@@ -2,7 +2,7 @@
 import { expect, test, vi } from "vitest";
 import { connect } from "../../src/client/index.ts";
 import type { EnsembleClient } from "../../src/client/index.ts";
-import { askFourLetterWord, askServerMode } from "../compat/support/four-letter-word.ts";
+import { askFourLetterWord, askServerMode } from "../support/clients/four-letter-word.ts";
 import { DISTANCE_MS, siteLayouts, withSites } from "./support/sites.ts";
 import type { TestEnsemble } from "./support/test-ensemble.ts";
 

@@ -5,7 +5,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { runCommand } from "../compat/support/run-command.ts";
+import { runCommand } from "../support/processes/run-command.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 
 const AUDIT = join(import.meta.dirname, "../../.ci/audit.ts");

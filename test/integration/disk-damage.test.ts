@@ -6,8 +6,8 @@
 import { readFileSync, readdirSync, statSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { askFourLetterWord } from "../compat/support/four-letter-word.ts";
-import { hasLogged } from "../compat/support/has-logged.ts";
+import { askFourLetterWord } from "../support/clients/four-letter-word.ts";
+import { hasLogged } from "../support/checks/has-logged.ts";
 import { describeWithDiskFaults, diskFaults } from "../support/disk-faults.ts";
 import { connect } from "../support/strict-client.ts";
 import { TestEnsemble, eventually } from "./support/test-ensemble.ts";

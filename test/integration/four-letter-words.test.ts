@@ -6,7 +6,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { connect } from "node:net";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { OpCode } from "../../src/wire/index.ts";
-import { askFourLetterWord } from "../compat/support/four-letter-word.ts";
+import { askFourLetterWord } from "../support/clients/four-letter-word.ts";
 import { RawClient, body } from "./support/raw-client.ts";
 import { TestEnsemble, eventually } from "./support/test-ensemble.ts";
 

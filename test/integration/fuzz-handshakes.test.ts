@@ -12,7 +12,7 @@ import { connect as connectTls } from "node:tls";
 import type { ConnectionOptions } from "node:tls";
 import { expect, test } from "vitest";
 import { ErrorCode, OpCode, encodeElectionGreeting } from "../../src/wire/index.ts";
-import { findFreePorts } from "../compat/support/ports.ts";
+import { findFreePorts } from "../support/processes/ports.ts";
 import { FUZZING, fuzz } from "../fuzz/support/fuzz.ts";
 import type { Damage } from "../fuzz/support/fuzz.ts";
 import { respond } from "../support/digest-md5-client.ts";

@@ -3,7 +3,7 @@
  * none is applied twice, clients keep their connections, and writes pause only for a moment.
  */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { askAdmin } from "../compat/support/admin-client.ts";
+import { askAdmin } from "../support/clients/admin-client.ts";
 import { connect } from "../support/strict-client.ts";
 import { TestEnsemble, eventually } from "./support/test-ensemble.ts";
 import { dumpTree, formatDump } from "./support/tree-dump.ts";

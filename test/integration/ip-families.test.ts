@@ -1,7 +1,7 @@
 /** Servers that use only IPv6 among themselves, with clients and programs of either IP family. */
 import { networkInterfaces } from "node:os";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { findFreePorts } from "../compat/support/ports.ts";
+import { findFreePorts } from "../support/processes/ports.ts";
 import { connect } from "../support/strict-client.ts";
 import { TestEnsemble } from "./support/test-ensemble.ts";
 

@@ -5,7 +5,7 @@
  */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { OpCode } from "../../src/wire/index.ts";
-import { hasLogged } from "../compat/support/has-logged.ts";
+import { hasLogged } from "../support/checks/has-logged.ts";
 import { connect } from "../support/strict-client.ts";
 import { RawClient, body, request } from "./support/raw-client.ts";
 import { TestEnsemble, eventually } from "./support/test-ensemble.ts";

@@ -6,7 +6,7 @@
 import { readFileSync } from "node:fs";
 import path from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { askAdmin, askAdminJson } from "../compat/support/admin-client.ts";
+import { askAdmin, askAdminJson } from "../support/clients/admin-client.ts";
 import { MemberPods } from "./support/member-pods.ts";
 import type { Role } from "./support/member-pods.ts";
 import { eventually } from "./support/test-ensemble.ts";

@@ -1,7 +1,7 @@
 /** The Prometheus endpoint of a running server. */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { OpCode } from "../../src/wire/index.ts";
-import { findFreePorts } from "../compat/support/ports.ts";
+import { findFreePorts } from "../support/processes/ports.ts";
 import { RawClient, body } from "./support/raw-client.ts";
 import { TestEnsemble } from "./support/test-ensemble.ts";
 

@@ -5,11 +5,11 @@
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { askFourLetterWord } from "../compat/support/four-letter-word.ts";
-import { connectStringOf } from "../compat/support/member-layout.ts";
-import { connectTo, expectSameTrees, moveSession } from "../compat/support/mixed-use.ts";
-import { findFreePorts } from "../compat/support/ports.ts";
-import { ServerGroup } from "../compat/support/server-group.ts";
+import { askFourLetterWord } from "../support/clients/four-letter-word.ts";
+import { connectStringOf } from "../support/ensemble/member-layout.ts";
+import { connectTo, expectSameTrees, moveSession } from "../support/checks/mixed-use.ts";
+import { findFreePorts } from "../support/processes/ports.ts";
+import { ServerGroup } from "../support/ensemble/server-group.ts";
 import { connect } from "../support/strict-client.ts";
 import { eventually } from "./support/test-ensemble.ts";
 import { dumpTree } from "./support/tree-dump.ts";

@@ -5,8 +5,8 @@
  * everything that the survivor had.
  */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { LoopbackOperator } from "../compat/support/loopback-operator.ts";
-import type { StatusSeen } from "../compat/support/loopback-operator.ts";
+import { LoopbackOperator } from "../support/operator/loopback-operator.ts";
+import type { StatusSeen } from "../support/operator/loopback-operator.ts";
 import type { Json } from "../operator/kube/support/fake-api-server.ts";
 import { connect } from "../support/strict-client.ts";
 import { eventually } from "./support/test-ensemble.ts";

@@ -10,7 +10,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { afterEach, expect, test } from "vitest";
-import { findFreePorts } from "../compat/support/ports.ts";
+import { findFreePorts } from "../support/processes/ports.ts";
 import { FakeApiServer } from "../operator/kube/support/fake-api-server.ts";
 import { logWatch } from "../support/secrets/log-watch.ts";
 import { eventually } from "./support/test-ensemble.ts";

@@ -14,7 +14,7 @@ import {
   writeLearnerInfo,
   writeQuorumPacket,
 } from "../../src/wire/index.ts";
-import { findFreePorts } from "../compat/support/ports.ts";
+import { findFreePorts } from "../support/processes/ports.ts";
 import { TestAuthority } from "../support/certificates.ts";
 import type { Credentials } from "../support/certificates.ts";
 import { fingerprintOf } from "../support/mounted-secret.ts";

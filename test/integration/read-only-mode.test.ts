@@ -4,7 +4,7 @@
  */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { connect } from "../../src/index.ts";
-import { askFourLetterWord } from "../compat/support/four-letter-word.ts";
+import { askFourLetterWord } from "../support/clients/four-letter-word.ts";
 import { ErrorCode, OpCode } from "../../src/wire/index.ts";
 import { RawClient, body, dataOf } from "./support/raw-client.ts";
 import { TestEnsemble, eventually } from "./support/test-ensemble.ts";

@@ -13,7 +13,7 @@ import {
 } from "node:fs";
 import path from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { runCommand } from "../compat/support/run-command.ts";
+import { runCommand } from "../support/processes/run-command.ts";
 import { connect } from "../support/strict-client.ts";
 import { TestEnsemble } from "./support/test-ensemble.ts";
 import { dumpTree, formatDump } from "./support/tree-dump.ts";

@@ -5,7 +5,7 @@ import { once } from "node:events";
 import { appendFileSync } from "node:fs";
 import { connect as openSocket } from "node:net";
 import { expect, onTestFinished, test } from "vitest";
-import { askAdmin, askAdminJson } from "../compat/support/admin-client.ts";
+import { askAdmin, askAdminJson } from "../support/clients/admin-client.ts";
 import { connect } from "../support/strict-client.ts";
 import { startInProcess } from "./support/in-process-server.ts";
 

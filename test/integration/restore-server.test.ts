@@ -7,7 +7,7 @@ import { verifyFolders } from "../../src/storage/index.ts";
 import { TreeRecovery } from "../../src/tree/index.ts";
 import { nullLogger } from "../../src/observe/index.ts";
 import { formatHex, zxidEpoch } from "../../src/wire/index.ts";
-import { hasLogged } from "../compat/support/has-logged.ts";
+import { hasLogged } from "../support/checks/has-logged.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { connect } from "../support/strict-client.ts";
 import { CommandRun } from "./support/command-run.ts";

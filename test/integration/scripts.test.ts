@@ -7,7 +7,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test
 import { connect } from "../../src/client/index.ts";
 import type { EnsembleClient } from "../../src/client/index.ts";
 import { Lock } from "../../src/recipes/index.ts";
-import { runCommand } from "../compat/support/run-command.ts";
+import { runCommand } from "../support/processes/run-command.ts";
 import { freezeProcess } from "../support/freeze-process.ts";
 import { ScriptSite, UNTIL_FINISHED, endOf, whenQueued } from "./support/script-site.ts";
 import { SlowLink } from "./support/slow-link.ts";

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { inspect } from "node:util";
 import { expect, onTestFinished, test } from "vitest";
 import { nullLogger } from "../../src/observe/index.ts";
-import { superUser } from "../compat/support/tree-dump.ts";
+import { superUser } from "../support/checks/tree-dump.ts";
 import { respond } from "../support/digest-md5-client.ts";
 import { findSecrets } from "../support/secrets/find-secrets.ts";
 import { logWatch, watched } from "../support/secrets/log-watch.ts";

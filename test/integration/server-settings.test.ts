@@ -8,7 +8,7 @@ import { systemClock } from "../../src/main/system-clock.ts";
 import { nullLogger } from "../../src/observe/index.ts";
 import { loadServerConfig } from "../../src/config/index.ts";
 import { startServer } from "../../src/server/index.ts";
-import { askFourLetterWord } from "../compat/support/four-letter-word.ts";
+import { askFourLetterWord } from "../support/clients/four-letter-word.ts";
 import { connect } from "../support/strict-client.ts";
 import { startInProcess, startLeader } from "./support/in-process-server.ts";
 

@@ -5,7 +5,7 @@ import { appendFile } from "node:fs/promises";
 import { createServer } from "node:net";
 import type { Server } from "node:net";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { findFreePorts } from "../compat/support/ports.ts";
+import { findFreePorts } from "../support/processes/ports.ts";
 import { TestEnsemble } from "./support/test-ensemble.ts";
 
 /** Listens on a port as another program would; rejects if the port is in use. */

@@ -13,7 +13,7 @@ import { loadServerConfig } from "../../src/config/index.ts";
 import { startServer } from "../../src/server/index.ts";
 import { JuteReader, OpCode, Perms, formatHex } from "../../src/wire/index.ts";
 import type { JuteWriter } from "../../src/wire/index.ts";
-import { askFourLetterWord, askServerMode } from "../compat/support/four-letter-word.ts";
+import { askFourLetterWord, askServerMode } from "../support/clients/four-letter-word.ts";
 import { WarningLogger } from "../storage/support/storage-world.ts";
 import { TestAuthority, pkcs12Of } from "../support/certificates.ts";
 import type { Credentials } from "../support/certificates.ts";

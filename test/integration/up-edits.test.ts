@@ -6,7 +6,7 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { connect as openSocket } from "node:net";
 import { join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { askAdminJson } from "../compat/support/admin-client.ts";
+import { askAdminJson } from "../support/clients/admin-client.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { connect } from "../support/strict-client.ts";
 import { ANY_PORTS, CommandRun } from "./support/command-run.ts";

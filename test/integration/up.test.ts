@@ -13,7 +13,7 @@ import {
 import { connect as openSocket } from "node:net";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { findFreePorts } from "../compat/support/ports.ts";
+import { findFreePorts } from "../support/processes/ports.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { connect } from "../support/strict-client.ts";
 import { ANY_PORTS, CommandRun } from "./support/command-run.ts";

@@ -9,7 +9,7 @@ import { registerShell } from "../../src/cli/index.ts";
 import type { ClientOptions, EnsembleClient } from "../../src/client/index.ts";
 import { nullLogger } from "../../src/observe/index.ts";
 import { commandDeps } from "../cli/support/command-deps.ts";
-import { findFreePorts } from "../compat/support/ports.ts";
+import { findFreePorts } from "../support/processes/ports.ts";
 import { TestAuthority } from "../support/certificates.ts";
 import { MountedSecret } from "../support/mounted-secret.ts";
 import { connect } from "../support/strict-client.ts";

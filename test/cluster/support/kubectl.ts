@@ -5,7 +5,7 @@
 import { execFile } from "node:child_process";
 import { delimiter, join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { cachedPath } from "../../compat/support/cache.ts";
+import { cachedPath } from "../../support/installs/cache.ts";
 
 /** The folder in which the recipe in `kubernetes/` keeps its builds and the running cluster. */
 export const CLUSTER_HOME = process.env["CLUSTER_HOME"] ?? cachedPath("cluster");

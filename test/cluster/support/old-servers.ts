@@ -6,11 +6,11 @@
 import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import path from "node:path";
-import { installApacheZooKeeper } from "../../compat/support/apache-zookeeper.ts";
-import { formatZooCfg } from "../../compat/support/member-layout.ts";
-import { startServerProcess } from "../../compat/support/server-process.ts";
-import type { ServerProcess } from "../../compat/support/server-process.ts";
-import { superUser } from "../../compat/support/tree-dump.ts";
+import { installApacheZooKeeper } from "../../support/installs/apache-zookeeper.ts";
+import { formatZooCfg } from "../../support/ensemble/member-layout.ts";
+import { startServerProcess } from "../../support/processes/server-process.ts";
+import type { ServerProcess } from "../../support/processes/server-process.ts";
+import { superUser } from "../../support/checks/tree-dump.ts";
 import { CLUSTER_ADDRESS } from "./cluster-transport.ts";
 
 const IDS = [1, 2, 3];

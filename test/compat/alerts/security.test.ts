@@ -5,7 +5,7 @@ import { test } from "vitest";
 import { Perms, openAcl } from "../../../src/client/index.ts";
 import { TestAuthority } from "../../support/certificates.ts";
 import { temporaryFolder } from "../../support/temporary-folder.ts";
-import { findFreePorts } from "../support/ports.ts";
+import { findFreePorts } from "../../support/processes/ports.ts";
 import { describeWithPrometheus } from "./support/prometheus.ts";
 import { Recording } from "./support/recording.ts";
 import { WatchedServers } from "./support/watched-servers.ts";

@@ -7,9 +7,9 @@ import { ANY_PORTS, CommandRun } from "../../integration/support/command-run.ts"
 import { describeWithSmallDisks, smallDisk } from "../../support/small-disk.ts";
 import { connect } from "../../support/strict-client.ts";
 import { temporaryFolder } from "../../support/temporary-folder.ts";
-import { findFreePorts } from "../support/ports.ts";
-import { runCommand } from "../support/run-command.ts";
-import { startServerProcess } from "../support/server-process.ts";
+import { findFreePorts } from "../../support/processes/ports.ts";
+import { runCommand } from "../../support/processes/run-command.ts";
+import { startServerProcess } from "../../support/processes/server-process.ts";
 import { describeWithPrometheus } from "./support/prometheus.ts";
 import { Recording } from "./support/recording.ts";
 import { PATIENCE_MS } from "./support/watched-servers.ts";

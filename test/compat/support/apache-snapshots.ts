@@ -1,6 +1,6 @@
 /** ZooKeeper writes a snapshot under its final name, and does not wait for it when it stops. */
 import { rm } from "node:fs/promises";
-import type { ServerGroup } from "./server-group.ts";
+import type { ServerGroup } from "../../support/ensemble/server-group.ts";
 
 /** Removes the snapshot that a stopped ZooKeeper 3.9 server was still writing, if there is one. */
 export async function removeUnfinishedSnapshot(group: ServerGroup, id: number): Promise<void> {

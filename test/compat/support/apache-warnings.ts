@@ -3,8 +3,8 @@
  * here, come when a server starts or loses connections. Any other warning may be about a packet,
  * record or vote that the server does not understand.
  */
-import { isNoise } from "./server-group.ts";
-import type { ServerGroup } from "./server-group.ts";
+import { isNoise } from "../../support/ensemble/server-group.ts";
+import type { ServerGroup } from "../../support/ensemble/server-group.ts";
 
 const ordinary: readonly RegExp[] = [
   // Connections that end because a server was killed, stopped, or not started yet.

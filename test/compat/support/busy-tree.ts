@@ -6,8 +6,8 @@
 import type { Acl, EnsembleClient } from "../../../src/client/index.ts";
 import { JuteWriter, OpCode, openAcl, writeCreateRequest } from "../../../src/wire/index.ts";
 import { connect } from "../../support/strict-client.ts";
-import { RawSession } from "./raw-session.ts";
-import { superUser } from "./tree-dump.ts";
+import { RawSession } from "../../support/clients/raw-session.ts";
+import { superUser } from "../../support/checks/tree-dump.ts";
 
 /** Keys that a `zoo.cfg` needs for these nodes, and for sessions that outlive a restart. */
 export const busyTreeConfig = {

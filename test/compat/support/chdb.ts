@@ -3,10 +3,10 @@
  * and is downloaded once. If the download is impossible, the tests that need it are skipped with a
  * message.
  */
-import { isCached, installOnce } from "./cache.ts";
-import { MissingToolError, requireTools } from "./missing-tools.ts";
-import { runCommand } from "./run-command.ts";
-import type { CommandResult } from "./run-command.ts";
+import { isCached, installOnce } from "../../support/installs/cache.ts";
+import { MissingToolError, requireTools } from "../../support/installs/missing-tools.ts";
+import { runCommand } from "../../support/processes/run-command.ts";
+import type { CommandResult } from "../../support/processes/run-command.ts";
 
 const VERSION = "26.11.1";
 const ENTRY = `chdb-core-${VERSION}`;

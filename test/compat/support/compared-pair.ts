@@ -1,9 +1,9 @@
 /** Starts a ZooKeeper server and an Ensemble server with the same settings, to compare them. */
 import { ComparedServer } from "./compared-server.ts";
 import { Comparison } from "./comparison.ts";
-import { frameBytesMax } from "./request-values.ts";
+import { frameBytesMax } from "../../support/random/request-values.ts";
 import type { RequestOptions } from "./random-requests.ts";
-import { ServerGroup } from "./server-group.ts";
+import { ServerGroup } from "../../support/ensemble/server-group.ts";
 
 /** Two running servers and their comparison. */
 export interface ComparedPair {

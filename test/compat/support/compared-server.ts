@@ -7,7 +7,7 @@ import type { Performer } from "./comparison.ts";
 import type { Place, RandomRequest } from "./random-requests.ts";
 import { SESSIONS } from "./random-operations.ts";
 import type { Operation } from "./random-operations.ts";
-import { RawSession } from "./raw-session.ts";
+import { RawSession } from "../../support/clients/raw-session.ts";
 import { readableEvent, readableReply } from "./readable-reply.ts";
 import type { ServerView } from "./readable-reply.ts";
 

@@ -4,8 +4,8 @@
  * program runs, and so take turns with it.
  */
 import { spawn } from "node:child_process";
-import { installApacheZooKeeper } from "./apache-zookeeper.ts";
-import { requireTools } from "./missing-tools.ts";
+import { installApacheZooKeeper } from "../../support/installs/apache-zookeeper.ts";
+import { requireTools } from "../../support/installs/missing-tools.ts";
 
 /** A running program. */
 export interface JavaProgram {

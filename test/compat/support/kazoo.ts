@@ -4,11 +4,11 @@
  * in its `bin`, because those remember the folder in which the environment was built.
  */
 import path from "node:path";
-import { installOnce, isCached } from "./cache.ts";
-import { requireTools } from "./missing-tools.ts";
-import type { ToolName } from "./missing-tools.ts";
-import { runCommand } from "./run-command.ts";
-import type { CommandResult } from "./run-command.ts";
+import { installOnce, isCached } from "../../support/installs/cache.ts";
+import { requireTools } from "../../support/installs/missing-tools.ts";
+import type { ToolName } from "../../support/installs/missing-tools.ts";
+import { runCommand } from "../../support/processes/run-command.ts";
+import type { CommandResult } from "../../support/processes/run-command.ts";
 
 const KAZOO_VERSION = "2.11.0";
 /** The version that kazoo's `sasl` extra requires. */

@@ -5,11 +5,11 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { expect, vi } from "vitest";
-import { requireTools } from "./missing-tools.ts";
-import { findFreePorts } from "./ports.ts";
-import { runCommand } from "./run-command.ts";
-import { startServerProcess } from "./server-process.ts";
-import type { ServerProcess } from "./server-process.ts";
+import { requireTools } from "../../support/installs/missing-tools.ts";
+import { findFreePorts } from "../../support/processes/ports.ts";
+import { runCommand } from "../../support/processes/run-command.ts";
+import { startServerProcess } from "../../support/processes/server-process.ts";
+import type { ServerProcess } from "../../support/processes/server-process.ts";
 
 const REALMS = ["A.TEST", "B.TEST"];
 

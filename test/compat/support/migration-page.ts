@@ -10,9 +10,9 @@ import type { AddressInfo, Server, Socket } from "node:net";
 import path from "node:path";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
-import { runCommand } from "./run-command.ts";
-import type { ServerGroup, ServerKind } from "./server-group.ts";
-import { superUser } from "./tree-dump.ts";
+import { runCommand } from "../../support/processes/run-command.ts";
+import type { ServerGroup, ServerKind } from "../../support/ensemble/server-group.ts";
+import { superUser } from "../../support/checks/tree-dump.ts";
 import { ENTRY_POINT } from "../../support/entry-point.ts";
 
 const PAGE = fileURLToPath(new URL("../../../docs/migration.md", import.meta.url));

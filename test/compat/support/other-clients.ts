@@ -8,12 +8,12 @@
 import { mkdir, rename } from "node:fs/promises";
 import path from "node:path";
 import { fileURLToPath } from "node:url";
-import { installApacheZooKeeper } from "./apache-zookeeper.ts";
-import { cachedPath, installOnce, isCached } from "./cache.ts";
+import { installApacheZooKeeper } from "../../support/installs/apache-zookeeper.ts";
+import { cachedPath, installOnce, isCached } from "../../support/installs/cache.ts";
 import { installKazoo } from "./kazoo.ts";
-import { copyJars } from "./maven.ts";
-import { requireTools } from "./missing-tools.ts";
-import { runCommand } from "./run-command.ts";
+import { copyJars } from "../../support/installs/maven.ts";
+import { requireTools } from "../../support/installs/missing-tools.ts";
+import { runCommand } from "../../support/processes/run-command.ts";
 
 /** A command line, without the arguments that all programs take. */
 export interface Command {

@@ -6,7 +6,7 @@
  */
 import { randomInt, seededRandom } from "../../../src/base/index.ts";
 import type { Random } from "../../../src/base/index.ts";
-import { weighted } from "./random-choices.ts";
+import { weighted } from "../../support/random/random-choices.ts";
 import { quotaParents, randomRequest } from "./random-requests.ts";
 import type { RandomRequest, RequestOptions } from "./random-requests.ts";
 

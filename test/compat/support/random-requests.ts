@@ -25,8 +25,8 @@ import {
   sequentialPaths,
   ttls,
   versions,
-} from "./request-values.ts";
-import { anyPath, pick, weighted, writablePath } from "./random-choices.ts";
+} from "../../support/random/request-values.ts";
+import { anyPath, pick, weighted, writablePath } from "../../support/random/random-choices.ts";
 
 /** One request, for all servers. */
 export interface RandomRequest {

@@ -7,7 +7,7 @@
 import { createHash } from "node:crypto";
 import { JuteReader, OpCode, readAcl, readStat } from "../../../src/wire/index.ts";
 import type { Stat } from "../../../src/wire/index.ts";
-import type { RawFrame } from "./raw-session.ts";
+import type { RawFrame } from "../../support/clients/raw-session.ts";
 
 /** Values that are specific to one server. */
 export interface ServerView {

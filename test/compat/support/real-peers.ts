@@ -4,7 +4,7 @@
  * the reason. An installation that fails makes the file fail.
  */
 import { describe } from "vitest";
-import { MissingToolError } from "./missing-tools.ts";
+import { MissingToolError } from "../../support/installs/missing-tools.ts";
 
 /** Like `describe`, after `installers` have run; use with a top-level `await`. */
 export async function describeWithPeers(

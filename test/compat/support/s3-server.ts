@@ -4,12 +4,12 @@
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import path from "node:path";
-import { installOnce, isCached } from "./cache.ts";
-import { requireTools } from "./missing-tools.ts";
-import { findFreePorts } from "./ports.ts";
-import { runCommand } from "./run-command.ts";
-import { startServerProcess } from "./server-process.ts";
-import type { ServerProcess } from "./server-process.ts";
+import { installOnce, isCached } from "../../support/installs/cache.ts";
+import { requireTools } from "../../support/installs/missing-tools.ts";
+import { findFreePorts } from "../../support/processes/ports.ts";
+import { runCommand } from "../../support/processes/run-command.ts";
+import { startServerProcess } from "../../support/processes/server-process.ts";
+import type { ServerProcess } from "../../support/processes/server-process.ts";
 
 const MOTO_VERSION = "5.2.5";
 const ENTRY = `moto-${MOTO_VERSION}`;

@@ -4,10 +4,10 @@
  */
 import { globSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
-import { installApacheZooKeeper } from "./apache-zookeeper.ts";
-import { installOnce } from "./cache.ts";
-import { requireTools } from "./missing-tools.ts";
-import { runCommand } from "./run-command.ts";
+import { installApacheZooKeeper } from "../../support/installs/apache-zookeeper.ts";
+import { installOnce } from "../../support/installs/cache.ts";
+import { requireTools } from "../../support/installs/missing-tools.ts";
+import { runCommand } from "../../support/processes/run-command.ts";
 
 const CLIENT = "zookeeper-client/zookeeper-client-c";
 const timeoutMs = 300_000;

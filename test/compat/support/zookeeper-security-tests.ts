@@ -4,11 +4,11 @@
  */
 import { mkdir } from "node:fs/promises";
 import path from "node:path";
-import { installApacheZooKeeper } from "./apache-zookeeper.ts";
-import { installOnce } from "./cache.ts";
-import { copyJars } from "./maven.ts";
-import { requireTools } from "./missing-tools.ts";
-import { runCommand } from "./run-command.ts";
+import { installApacheZooKeeper } from "../../support/installs/apache-zookeeper.ts";
+import { installOnce } from "../../support/installs/cache.ts";
+import { copyJars } from "../../support/installs/maven.ts";
+import { requireTools } from "../../support/installs/missing-tools.ts";
+import { runCommand } from "../../support/processes/run-command.ts";
 import type { TestExtras } from "./zookeeper-test-run.ts";
 
 /** @throws MissingToolError */

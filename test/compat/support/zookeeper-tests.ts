@@ -8,10 +8,10 @@
 import { readdir, rename, writeFile } from "node:fs/promises";
 import path from "node:path";
 import { fileURLToPath } from "node:url";
-import { installApacheZooKeeper } from "./apache-zookeeper.ts";
-import { installOnce, isCached } from "./cache.ts";
-import { requireTools } from "./missing-tools.ts";
-import { runCommand } from "./run-command.ts";
+import { installApacheZooKeeper } from "../../support/installs/apache-zookeeper.ts";
+import { installOnce, isCached } from "../../support/installs/cache.ts";
+import { requireTools } from "../../support/installs/missing-tools.ts";
+import { runCommand } from "../../support/processes/run-command.ts";
 
 const SOURCES = fileURLToPath(new URL("../zookeeper-tests/", import.meta.url));
 const MAVEN_TIMEOUT_MS = 300_000;

@@ -4,7 +4,7 @@
  */
 import { randomInt, seededRandom } from "../../../src/base/index.ts";
 import type { Random } from "../../../src/base/index.ts";
-import { pick } from "../../compat/support/random-choices.ts";
+import { pick } from "../../support/random/random-choices.ts";
 
 /** Returns a copy with up to three edits. It always differs from the original. */
 export type Damage = (bytes: Buffer) => Buffer;

@@ -9,7 +9,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { Perms, openAcl } from "../../../src/client/index.ts";
 import type { EnsembleClient } from "../../../src/client/index.ts";
 import { calls } from "../../../src/console/api/calls.ts";
-import { findFreePorts } from "../../compat/support/ports.ts";
+import { findFreePorts } from "../../support/processes/ports.ts";
 import { connect } from "../../support/strict-client.ts";
 import { temporaryFolder } from "../../support/temporary-folder.ts";
 import { CommandRun } from "../support/command-run.ts";

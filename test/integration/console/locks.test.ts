@@ -16,7 +16,7 @@ import {
 } from "../../../src/recipes/index.ts";
 import type { AcquireOptions, Hold } from "../../../src/recipes/index.ts";
 import { Perms, formatHex } from "../../../src/wire/index.ts";
-import { runCommand } from "../../compat/support/run-command.ts";
+import { runCommand } from "../../support/processes/run-command.ts";
 import { ENTRY_POINT } from "../../support/entry-point.ts";
 import { connect } from "../../support/strict-client.ts";
 import { TestEnsemble, eventually } from "../support/test-ensemble.ts";

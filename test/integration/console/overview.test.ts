@@ -4,7 +4,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { Page } from "playwright-core";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import type { EnsembleClient } from "../../../src/client/index.ts";
-import { findFreePorts } from "../../compat/support/ports.ts";
+import { findFreePorts } from "../../support/processes/ports.ts";
 import { connect } from "../../support/strict-client.ts";
 import { TestEnsemble } from "../support/test-ensemble.ts";
 import {

@@ -7,7 +7,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { EnsembleClient, ZkError, fixedSession } from "../../../src/client/index.ts";
 import type { EnsembleConfig, MembershipChange } from "../../../src/client/index.ts";
 import type { ServerRole } from "../../../src/wire/index.ts";
-import { askAdmin } from "../../compat/support/admin-client.ts";
+import { askAdmin } from "../../support/clients/admin-client.ts";
 
 const user = "super:test";
 const userDigest = "super:D/InIHSb7yEEbrWz8b9l71RjZJU=";

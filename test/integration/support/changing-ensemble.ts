@@ -11,12 +11,12 @@ import type {
   EnsembleConfig,
   MembershipChange,
 } from "../../../src/client/index.ts";
-import { askServerMode } from "../../compat/support/four-letter-word.ts";
-import { formatZooCfg } from "../../compat/support/member-layout.ts";
-import type { ZooCfg } from "../../compat/support/member-layout.ts";
-import { findFreePorts } from "../../compat/support/ports.ts";
-import { startServerProcess, waitUntilServing } from "../../compat/support/server-process.ts";
-import type { ServerProcess } from "../../compat/support/server-process.ts";
+import { askServerMode } from "../../support/clients/four-letter-word.ts";
+import { formatZooCfg } from "../../support/ensemble/member-layout.ts";
+import type { ZooCfg } from "../../support/ensemble/member-layout.ts";
+import { findFreePorts } from "../../support/processes/ports.ts";
+import { startServerProcess, waitUntilServing } from "../../support/processes/server-process.ts";
+import type { ServerProcess } from "../../support/processes/server-process.ts";
 import { connect } from "../../support/strict-client.ts";
 import { eventually } from "./test-ensemble.ts";
 import { ENTRY_POINT } from "../../support/entry-point.ts";

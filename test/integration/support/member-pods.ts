@@ -14,10 +14,10 @@ import {
   renderMemberSettings,
 } from "../../../src/operator/index.ts";
 import { writeAtomically } from "../../../src/files/index.ts";
-import { findFreePorts } from "../../compat/support/ports.ts";
-import { startServerProcess, waitUntilServing } from "../../compat/support/server-process.ts";
-import type { ServerProcess } from "../../compat/support/server-process.ts";
-import { askServerMode } from "../../compat/support/four-letter-word.ts";
+import { findFreePorts } from "../../support/processes/ports.ts";
+import { startServerProcess, waitUntilServing } from "../../support/processes/server-process.ts";
+import type { ServerProcess } from "../../support/processes/server-process.ts";
+import { askServerMode } from "../../support/clients/four-letter-word.ts";
 import { connect } from "../../support/strict-client.ts";
 import { eventually } from "./test-ensemble.ts";
 import { ENTRY_POINT } from "../../support/entry-point.ts";

@@ -5,7 +5,7 @@
  */
 import { readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { ServerProcess } from "../../compat/support/server-process.ts";
+import type { ServerProcess } from "../../support/processes/server-process.ts";
 
 /** The memory of a server after garbage collection. */
 export interface Memory {

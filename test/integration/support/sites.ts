@@ -3,7 +3,7 @@
  * delay all bytes, for the quorum port and for the election port.
  */
 import { readFile, writeFile } from "node:fs/promises";
-import type { ZooCfg } from "../../compat/support/member-layout.ts";
+import type { ZooCfg } from "../../support/ensemble/member-layout.ts";
 import { SlowLink } from "./slow-link.ts";
 import { TestEnsemble } from "./test-ensemble.ts";
 

@@ -1,5 +1,5 @@
 /** Real Prometheus software for tests. Without it, the tests are skipped with a message. */
-import { findMissingTools } from "../../support/missing-tools.ts";
+import { findMissingTools } from "../../../support/installs/missing-tools.ts";
 import { describeUnless } from "../../../support/describe-unless.ts";
 
 /** Like `describe`, but skips the tests on a machine without Prometheus. */

@@ -8,7 +8,7 @@ import { writeFileSync } from "node:fs";
 import path from "node:path";
 import type { AlertSource } from "../../../../src/monitoring/alert.ts";
 import { temporaryFolder } from "../../../support/temporary-folder.ts";
-import { runCommand } from "../../support/run-command.ts";
+import { runCommand } from "../../../support/processes/run-command.ts";
 import { scrape } from "./prometheus.ts";
 import type { Samples } from "./prometheus.ts";
 import { SETUPS } from "./setups.ts";

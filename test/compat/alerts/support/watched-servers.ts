@@ -4,9 +4,9 @@ import { onTestFinished } from "vitest";
 import type { EnsembleClient } from "../../../../src/client/index.ts";
 import { TestEnsemble, eventually } from "../../../integration/support/test-ensemble.ts";
 import { connect } from "../../../support/strict-client.ts";
-import { formatZooCfg } from "../../support/member-layout.ts";
-import type { ZooCfg } from "../../support/member-layout.ts";
-import { findFreePorts } from "../../support/ports.ts";
+import { formatZooCfg } from "../../../support/ensemble/member-layout.ts";
+import type { ZooCfg } from "../../../support/ensemble/member-layout.ts";
+import { findFreePorts } from "../../../support/processes/ports.ts";
 import { scrape } from "./prometheus.ts";
 
 export const PATIENCE_MS = 90_000;

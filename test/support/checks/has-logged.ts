@@ -1,7 +1,7 @@
 /** Looks for a write in the transaction logs of a server, which may be running. */
 import { readFile, readdir } from "node:fs/promises";
 import { join } from "node:path";
-import type { MemberLayout } from "./member-layout.ts";
+import type { MemberLayout } from "../ensemble/member-layout.ts";
 
 export async function hasLogged({ dataFolder }: MemberLayout, path: string): Promise<boolean> {
   const folder = join(dataFolder, "version-2");

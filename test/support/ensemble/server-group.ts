@@ -8,15 +8,15 @@ import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { freezeProcess } from "../../support/freeze-process.ts";
-import { startApacheServer } from "./apache-zookeeper.ts";
-import type { ApacheLine } from "./apache-zookeeper.ts";
+import { freezeProcess } from "../freeze-process.ts";
+import { startApacheServer } from "../installs/apache-zookeeper.ts";
+import type { ApacheLine } from "../installs/apache-zookeeper.ts";
 import { startEnsembleServer } from "./ensemble-server.ts";
-import { askServerMode } from "./four-letter-word.ts";
+import { askServerMode } from "../clients/four-letter-word.ts";
 import { connectStringOf, layOutEnsemble } from "./member-layout.ts";
 import type { MemberLayout, ZooCfg } from "./member-layout.ts";
-import { waitUntilServing } from "./server-process.ts";
-import type { ServerProcess } from "./server-process.ts";
+import { waitUntilServing } from "../processes/server-process.ts";
+import type { ServerProcess } from "../processes/server-process.ts";
 
 /** The program that a member runs; "apache" is a release of the 3.9 line. */
 export type ServerKind = "apache" | `apache-${Exclude<ApacheLine, "3.9">}` | "ensemble";

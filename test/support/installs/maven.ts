@@ -4,7 +4,7 @@
  */
 import { rename, writeFile } from "node:fs/promises";
 import path from "node:path";
-import { runCommand } from "./run-command.ts";
+import { runCommand } from "../processes/run-command.ts";
 
 const TIMEOUT_MS = 300_000;
 

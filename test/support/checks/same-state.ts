@@ -7,8 +7,8 @@
 import { expect } from "vitest";
 import { registerInspect } from "../../../src/cli/index.ts";
 import { linesOf } from "../../cli/support/run-commands.ts";
-import { askFourLetterWord } from "./four-letter-word.ts";
-import type { ServerGroup } from "./server-group.ts";
+import { askFourLetterWord } from "../clients/four-letter-word.ts";
+import type { ServerGroup } from "../ensemble/server-group.ts";
 
 /** Waits until `ids` have applied the same last transaction. Nobody may write to the ensemble. */
 export async function untilLevel(group: ServerGroup, ids: readonly number[]): Promise<void> {

@@ -5,7 +5,7 @@
  */
 import { createHash } from "node:crypto";
 import type { EnsembleClient } from "../../../src/client/index.ts";
-import { connect } from "../../support/strict-client.ts";
+import { connect } from "../strict-client.ts";
 
 /** The super user's credentials, and the settings that they need in a `zoo.cfg`. */
 export const superUser = {

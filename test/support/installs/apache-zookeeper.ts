@@ -8,14 +8,19 @@
 import { mkdir, readdir, writeFile } from "node:fs/promises";
 import path from "node:path";
 import { cachedPath, installOnce, isCached } from "./cache.ts";
-import { connectStringOf, formatZooCfg, layOutEnsemble, readClientPort } from "./member-layout.ts";
-import type { LayoutOptions, MemberLayout, ZooCfg } from "./member-layout.ts";
+import {
+  connectStringOf,
+  formatZooCfg,
+  layOutEnsemble,
+  readClientPort,
+} from "../ensemble/member-layout.ts";
+import type { LayoutOptions, MemberLayout, ZooCfg } from "../ensemble/member-layout.ts";
 import { copyJars } from "./maven.ts";
 import { requireTools } from "./missing-tools.ts";
-import { runCommand } from "./run-command.ts";
-import type { CommandResult } from "./run-command.ts";
-import { startServerProcess, waitUntilServing } from "./server-process.ts";
-import type { ServerProcess } from "./server-process.ts";
+import { runCommand } from "../processes/run-command.ts";
+import type { CommandResult } from "../processes/run-command.ts";
+import { startServerProcess, waitUntilServing } from "../processes/server-process.ts";
+import type { ServerProcess } from "../processes/server-process.ts";
 
 /**
  * Versions of each line to try, the preferred one first; the others are for mirrors that lag

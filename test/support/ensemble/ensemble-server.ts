@@ -3,9 +3,9 @@
  * `startApacheServer`: same files in, same {@link ServerProcess} out.
  */
 import { readClientPort } from "./member-layout.ts";
-import { startServerProcess, waitUntilServing } from "./server-process.ts";
-import type { ServerProcess } from "./server-process.ts";
-import { ENTRY_POINT } from "../../support/entry-point.ts";
+import { startServerProcess, waitUntilServing } from "../processes/server-process.ts";
+import type { ServerProcess } from "../processes/server-process.ts";
+import { ENTRY_POINT } from "../entry-point.ts";
 
 /** How to start an Ensemble server. */
 export interface EnsembleServerOptions {

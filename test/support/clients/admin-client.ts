@@ -5,8 +5,8 @@
 import { appendFile } from "node:fs/promises";
 import { request } from "node:http";
 import type { IncomingHttpHeaders } from "node:http";
-import { findFreePorts } from "./ports.ts";
-import type { ServerGroup } from "./server-group.ts";
+import { findFreePorts } from "../processes/ports.ts";
+import type { ServerGroup } from "../ensemble/server-group.ts";
 
 /** An HTTP answer, unchanged. */
 export interface AdminAnswer {

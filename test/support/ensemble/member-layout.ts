@@ -5,8 +5,8 @@
  */
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import path from "node:path";
-import { WORKERS_LINE } from "../../support/client-workers.ts";
-import { findFreePorts } from "./ports.ts";
+import { WORKERS_LINE } from "../client-workers.ts";
+import { findFreePorts } from "../processes/ports.ts";
 
 /** Keys and values of a `zoo.cfg`, in the order in which they are written. */
 export type ZooCfg = Readonly<Record<string, string | number | boolean>>;

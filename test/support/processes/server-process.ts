@@ -10,9 +10,9 @@ import { closeSync, openSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import path from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { logWatch, runsEnsemble } from "../../support/secrets/log-watch.ts";
-import { askServerMode } from "./four-letter-word.ts";
-import type { ServerMode } from "./four-letter-word.ts";
+import { logWatch, runsEnsemble } from "../secrets/log-watch.ts";
+import { askServerMode } from "../clients/four-letter-word.ts";
+import type { ServerMode } from "../clients/four-letter-word.ts";
 
 /** The command to run. */
 export interface ServerCommand {

@@ -5,10 +5,10 @@
  */
 import { expect } from "vitest";
 import type { EnsembleClient } from "../../../src/client/index.ts";
-import { connect } from "../../support/strict-client.ts";
-import { RawSession } from "./raw-session.ts";
+import { connect } from "../strict-client.ts";
+import { RawSession } from "../clients/raw-session.ts";
 import { expectSameDigests, untilLevel } from "./same-state.ts";
-import type { ServerGroup } from "./server-group.ts";
+import type { ServerGroup } from "../ensemble/server-group.ts";
 import { dumpTree } from "./tree-dump.ts";
 
 /** Connects a client to one member alone. */

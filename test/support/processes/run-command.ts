@@ -3,7 +3,7 @@
  * pip, a Python script, zkCli); `server-process.ts` starts servers.
  */
 import { execFile } from "node:child_process";
-import { logWatch, runsEnsemble } from "../../support/secrets/log-watch.ts";
+import { logWatch, runsEnsemble } from "../secrets/log-watch.ts";
 
 /** The output of a finished command, and its exit code. */
 export interface CommandResult {
