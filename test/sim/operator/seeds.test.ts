@@ -4,12 +4,13 @@
  * than the build has time for: `npm run sim:operator -- --count 100000`.
  */
 import { expect, test } from "vitest";
+import { IS_NIGHTLY } from "../../support/nightly.ts";
 import { Violation } from "../violation.ts";
 import { runSimulation } from "./simulation.ts";
 import type { RunResult } from "./simulation.ts";
 
 const SEEDS_PER_TEST = 250;
-const FIRST_SEEDS = [1, 251, 501, 751];
+const FIRST_SEEDS = IS_NIGHTLY ? [1, 251, 501, 751] : [1];
 
 function run(seed: number): RunResult {
   try {

@@ -4,20 +4,11 @@
  * docs/testing.md.
  */
 import { expect, test } from "vitest";
-import { edited } from "../machine/substitution.ts";
 import { catchMutation } from "./mutations/catch.ts";
 import { mutations } from "./mutations/mutations.ts";
 
 /** Several times what each defect takes, because every change of the source changes the runs. */
 const seedsMax = 200;
-
-test("each planted defect can be applied to the current source", () => {
-  for (const { name, edits } of mutations) {
-    for (const { file } of edits) expect(() => edited(file, edits), name).not.toThrow();
-  }
-  expect(new Set(mutations.map(({ name }) => name)).size).toBe(mutations.length);
-  expect(mutations.length).toBeGreaterThanOrEqual(20);
-});
 
 for (const mutation of mutations) {
   test(`it is noticed when ${mutation.defect}`, async () => {

@@ -4,13 +4,15 @@
  * has time for: `npm run sim -- --seeds 100000`.
  */
 import { expect, test } from "vitest";
+import { IS_NIGHTLY } from "../../support/nightly.ts";
+import { edited } from "../machine/substitution.ts";
 import { expiringOwners } from "./mutations/circumstances.ts";
+import { mutations } from "./mutations/mutations.ts";
 import { optionsOf } from "./options.ts";
 import { runSeeds } from "./run-seeds.ts";
 import type { RunResult } from "./simulation.ts";
 
-const blocks = 10;
-const seedsPerBlock = 200;
+const [blocks, seedsPerBlock] = IS_NIGHTLY ? [10, 200] : [1, 50];
 
 /** Runs a block of seeds in two processes, because the build has two cores. */
 async function runBlock(first: number): Promise<RunResult[]> {
@@ -65,4 +67,12 @@ test("a run is the same whether it is printed or not", async () => {
   const [silent] = await runSeeds({ seeds: [7] });
   expect(printed).toEqual(silent);
   expect(lines.length).toBeGreaterThan(100);
+});
+
+test("each planted defect can be applied to the current source", () => {
+  for (const { name, edits } of mutations) {
+    for (const { file } of edits) expect(() => edited(file, edits), name).not.toThrow();
+  }
+  expect(new Set(mutations.map(({ name }) => name)).size).toBe(mutations.length);
+  expect(mutations.length).toBeGreaterThanOrEqual(20);
 });
