@@ -16,6 +16,7 @@ import {
   removeOperator,
 } from "./support/ensemble-on-cluster.ts";
 import { apply, get, kubectl } from "./support/kubectl.ts";
+import { ONE_IN_EACH_ZONE } from "./support/nodes.ts";
 import { testBrokenEnsemble, testHealthyEnsemble, testRestore } from "./support/plugin-tests.ts";
 import { HAS_PODS } from "./support/which-cluster.ts";
 
@@ -26,6 +27,7 @@ const BASE = {
   storage: { size: "100Mi" },
   config: { tickTime: 500 },
   resources: { requests: { cpu: "10m", memory: "64Mi" } },
+  podTemplate: { ...ONE_IN_EACH_ZONE, terminationGracePeriodSeconds: 10 },
 };
 
 /**

@@ -10,15 +10,14 @@ import { once } from "node:events";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
 import { dump, load } from "js-yaml";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { eventually } from "../integration/support/test-ensemble.ts";
+import { ENTRY_POINT } from "../support/entry-point.ts";
 import { removeDefinitions } from "./support/ensemble-on-cluster.ts";
 import { CLUSTER_HOME, apply, get, kubectl, must, run } from "./support/kubectl.ts";
 import { HAS_API } from "./support/which-cluster.ts";
 
-const ENTRY_POINT = fileURLToPath(new URL("../../src/main/ensemble.ts", import.meta.url));
 const OPERATORS = "several-operators";
 const ACCOUNT = "team-b-ensemble-operator";
 const CHART = ["charts/ensemble-operator", "-n", OPERATORS];

@@ -44,7 +44,7 @@ describe.skipIf(!HAS_PODS)("An import", () => {
       await apply({ apiVersion: "v1", kind: "Secret", metadata, stringData });
     }
     const addresses = [...old.addresses, ensemble.connectString];
-    load = await UnderLoad.start(addresses.join(","), false);
+    load = await UnderLoad.start(addresses.join(","), { isSyncReliable: false });
     const line = `ensemble adopt ${old.addresses.join(",")} --name zk --zoo-cfg ${old.zooCfg}`;
     adopted = loadYaml(await kubectl(line)) as Adopted;
   }, PATIENCE_MS);

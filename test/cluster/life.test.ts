@@ -6,6 +6,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { eventually } from "../integration/support/test-ensemble.ts";
+import { IS_NIGHTLY } from "../support/nightly.ts";
 import { allowedBy, callsOf, isForBackups } from "./support/audit.ts";
 import { withoutDns } from "./support/cluster-dns.ts";
 import {
@@ -16,11 +17,11 @@ import {
   removeOperator,
 } from "./support/ensemble-on-cluster.ts";
 import { apply, get, kubectl, run } from "./support/kubectl.ts";
+import { NODES } from "./support/nodes.ts";
 import { UnderLoad } from "./support/under-load.ts";
 import { HAS_PODS } from "./support/which-cluster.ts";
 
 const NAMESPACE = "life";
-const NODE = "node-1";
 const ALL = ["demo-0", "demo-1", "demo-2"];
 
 /** The version of the operator's image, and another version of the same program. */
@@ -28,10 +29,9 @@ const VERSION = "0.1.0";
 const OTHER_VERSION = "0.1.1";
 
 /** Rolls between the two versions and back: each new version with the number of its roll. */
-const ROLLS = [1, 2, 3, 4, 5].map((count): [version: string, count: number] => [
-  count % 2 === 1 ? OTHER_VERSION : VERSION,
-  count,
-]);
+const ROLLS = (IS_NIGHTLY ? [1, 2, 3, 4, 5] : [1]).map(
+  (count): [version: string, count: number] => [count % 2 === 1 ? OTHER_VERSION : VERSION, count],
+);
 
 const ROLL = "roll to another image";
 
@@ -140,6 +140,7 @@ interface LeaseSeen {
 
 describe.skipIf(!HAS_PODS)("An ensemble", () => {
   let startedMs: number;
+  let formingMs: number;
 
   beforeAll(async () => {
     startedMs = Date.now();
@@ -152,6 +153,7 @@ describe.skipIf(!HAS_PODS)("An ensemble", () => {
         labels: { "pod-security.kubernetes.io/enforce": "restricted" },
       },
     });
+    await ensemble.admitTests();
   }, PATIENCE_MS);
 
   afterAll(removeOperator, PATIENCE_MS);
@@ -159,9 +161,9 @@ describe.skipIf(!HAS_PODS)("An ensemble", () => {
   test("forms with three members", async () => {
     const fromMs = performance.now();
     await scale(3);
-    const tookMs = performance.now() - fromMs;
+    formingMs = performance.now() - fromMs;
     load = await UnderLoad.start(ensemble.connectString);
-    expect(tookMs).toBeLessThan(FORMING_MS_MAX);
+    expect(await ensemble.pods()).toHaveLength(3);
   });
 
   test.each([1, 3, 5, 3])("scales to %d", async (replicas) => {
@@ -203,15 +205,29 @@ describe.skipIf(!HAS_PODS)("An ensemble", () => {
     expect((await podNamed(leader)).metadata.uid).not.toBe(before.metadata.uid);
   });
 
-  test("paused writes for less than a second in the median image update", async () => {
-    const rest = await load.during("nothing, for comparison", () => sleep(REST_MS));
-    const gaps = load.rows
-      .filter(({ event }) => event === ROLL)
-      .map(({ totalMs, tookMs }) => totalMs - (rest.totalMs * tookMs) / rest.tookMs)
-      .sort((one, other) => one - other);
-    expect(gaps).toHaveLength(ROLLS.length);
-    expect(gaps[Math.floor(gaps.length / 2)]).toBeLessThan(ROLL_GAP_MS_MAX);
-  });
+  // Durations mean something only on an idle machine.
+  if (IS_NIGHTLY) {
+    test("formed within 30 s", () => {
+      expect(formingMs).toBeLessThan(FORMING_MS_MAX);
+    });
+
+    test("scaled to 5 members within 40 s", () => {
+      const steps = load.rows.filter(
+        ({ event, tookMs }) => event === "scale to 5" && tookMs > STEP_MS_MAX,
+      );
+      expect(steps).toEqual([]);
+    });
+
+    test("paused writes for less than a second in the median image update", async () => {
+      const rest = await load.during("nothing, for comparison", () => sleep(REST_MS));
+      const gaps = load.rows
+        .filter(({ event }) => event === ROLL)
+        .map(({ totalMs, tookMs }) => totalMs - (rest.totalMs * tookMs) / rest.tookMs)
+        .sort((one, other) => one - other);
+      expect(gaps).toHaveLength(ROLLS.length);
+      expect(gaps[Math.floor(gaps.length / 2)]).toBeLessThan(ROLL_GAP_MS_MAX);
+    });
+  }
 
   test("applies a setting that requires a restart", async () => {
     await load.during("roll for a setting", async () => {
@@ -322,15 +338,15 @@ describe.skipIf(!HAS_PODS)("An ensemble", () => {
     });
   });
 
-  test("loses only one member at a time when its node is drained", async () => {
+  test("loses only one member at a time when all nodes are drained", async () => {
     await load.during("drain, then uncordon", async () => {
       const options = "--ignore-daemonsets --delete-emptydir-data --timeout=10s";
       const selector = `--pod-selector=app.kubernetes.io/instance=demo`;
-      // The only node cannot be drained: one member is evicted, and no other node can run it.
-      await expect(kubectl(`drain ${NODE} ${options} ${selector}`)).rejects.toThrow(
+      // One member is evicted, and no other node has its volume.
+      await expect(kubectl(`drain ${NODES.join(" ")} ${options} ${selector}`)).rejects.toThrow(
         "disruption budget",
       );
-      await kubectl(`uncordon ${NODE}`);
+      await kubectl(`uncordon ${NODES.join(" ")}`);
       await ensemble.whenReady(PATIENCE_MS);
     });
   });
@@ -364,13 +380,6 @@ describe.skipIf(!HAS_PODS)("An ensemble", () => {
 
   test("is deleted with its namespace", async () => {
     await kubectl(`delete namespace ${NAMESPACE} --wait=true --timeout=110s`);
-  });
-
-  test("scaled to 5 members within 40 s", () => {
-    const steps = load.rows.filter(
-      ({ event, tookMs }) => event === "scale to 5" && tookMs > STEP_MS_MAX,
-    );
-    expect(steps).toEqual([]);
   });
 
   test("required exactly the rights that its operator has", async () => {

@@ -71,6 +71,7 @@ describe.skipIf(!HAS_PODS)("An ensemble without TLS", () => {
   beforeAll(async () => {
     await installOperator();
     await apply({ apiVersion: "v1", kind: "Namespace", metadata: { name: NAMESPACE } });
+    await ensemble.admitTests();
     await want({ enabled: false }, "Off");
     const ours = (kind: string, spec: object) => {
       return { apiVersion: "ensemble.dev/v1", kind, metadata: named("zk"), spec };

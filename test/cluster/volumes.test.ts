@@ -14,13 +14,14 @@ import {
   removeOperator,
 } from "./support/ensemble-on-cluster.ts";
 import { Journal } from "./support/journal.ts";
-import { apply, kubectl } from "./support/kubectl.ts";
+import { apply, kubectl, run } from "./support/kubectl.ts";
 import { Resizer } from "./support/resizer.ts";
 import { UnderLoad } from "./support/under-load.ts";
 import { HAS_PODS } from "./support/which-cluster.ts";
 
 const NAMESPACE = "volumes";
 const CLASS = "volumes-test";
+const ON_ONE_NODE = { "kubernetes.io/hostname": "node-1" };
 const PATIENCE_MS = 120_000;
 /** Milliseconds for which the operator must do nothing without the user's consent. */
 const RESTRAINT_MS = 3000;
@@ -35,7 +36,7 @@ async function want(size: string, more: object = {}): Promise<void> {
     resources: { requests: { cpu: "10m", memory: "64Mi" } },
     // Kubernetes continues to delete a namespace only after half of its pods' grace period, so a
     // short period saves time.
-    podTemplate: { terminationGracePeriodSeconds: 10 },
+    podTemplate: { terminationGracePeriodSeconds: 10, nodeSelector: ON_ONE_NODE },
     ...more,
   });
 }
@@ -82,6 +83,14 @@ describe.skipIf(!HAS_PODS)("The volumes of an ensemble", () => {
     await kubectl(`delete storageclass ${CLASS}`);
     await removeOperator();
   }, PATIENCE_MS);
+
+  test("on one node are a risk that the doctor names", async () => {
+    const { stdout } = await run(
+      "kubectl",
+      `ensemble doctor --only voters -n ${NAMESPACE}`.split(" "),
+    );
+    expect(stdout).toContain("The loss of node node-1 stops the service");
+  });
 
   describe("that must grow", () => {
     let load: UnderLoad;

@@ -9,7 +9,7 @@ set -euo pipefail
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
 case ${1-} in
-  '') node=yes packages=(buildah containerd containernetworking-plugins iproute2 kmod mmdebstrap nftables openssl procps runc) ;;
+  '') node=yes packages=(buildah containerd containernetworking-plugins iproute2 ipset iptables kmod mmdebstrap nftables openssl procps runc) ;;
   --control-plane-only) node='' packages=(openssl) ;;
   *) die "usage: build.sh [--control-plane-only]" ;;
 esac
@@ -52,7 +52,8 @@ if ! made programs "$version"; then
   [[ ! $node ]] || programs+=(kube-scheduler kubelet kube-proxy)
   if download; then
     for name in "${programs[@]}" helm; do ln -sf "../downloaded/bin/$name" "$bin/$name"; done
-    [[ ! $node ]] || compile ./cmd/{coredns,local-provisioner,pause}
+    # These programs have little to do, and compile much faster without optimisation.
+    [[ ! $node ]] || compile -gcflags='all=-N -l -dwarf=false' ./cmd/{coredns,local-provisioner,network-policies,pause}
   elif [[ -n ${CLUSTER_KUBERNETES-} ]]; then
     die "Kubernetes $minor cannot be downloaded here"
   else

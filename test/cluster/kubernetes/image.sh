@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Builds a folder's Dockerfile, and imports the image into the running cluster.
+# Builds a folder's Dockerfile, and imports the image into all nodes of the running cluster.
 #   image.sh DIR NAME [OPTION OF buildah build...]
 # NAME is the image's name in pods, such as "operator:dev". Its tag must not be
 # "latest", because the kubelet would try to pull that.
@@ -15,10 +15,10 @@ set -euo pipefail
 (($# >= 2)) || die "usage: image.sh DIR NAME [OPTION OF buildah build...]"
 dir=$1 name=$2
 shift 2
-alive containerd || die "the cluster is not up: run up.sh first"
+alive node-1-containerd || die "the cluster is not up: run up.sh first"
 
 work=$(mktemp -d "$CLUSTER_HOME/work.XXXXXX")
 trap 'rm -rf "$work"' EXIT
 build_image --build-arg "BASE_IMAGE=$base_image" -t "localhost/$name" "$@" "$dir"
 buildah push --quiet "localhost/$name" "docker-archive:$work/image.tar:$name"
-ctr images import "$work/image.tar" >/dev/null
+each_node ctr images import "$work/image.tar" >/dev/null

@@ -1,50 +1,27 @@
 #!/usr/bin/env bash
 # Starts a fresh test cluster and writes a kubeconfig for it. Stops a cluster
 # that is up already.
-#   up.sh                        a cluster with one node (as root)
+#   up.sh                        a cluster with three nodes (as root)
 #   up.sh --control-plane-only   etcd, the API server and the controllers, on
 #                                loopback: no pod ever runs (as any user)
 # CLUSTER_HOME  folder with the results of build.sh (~/.cache/ensemble/cluster)
 # CLUSTER_PORT  the API server's port (6443); the next three ports are used, too
 set -euo pipefail
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
-. "$here/node.sh"
+. "$here/network.sh"
+. "$here/nodes.sh"
+. "$here/services.sh"
 
 case ${1-} in
-  '') pods=yes api_ip=$node_ip in_net=(nsenter "--net=/run/netns/$netns" --) ;;
-  --control-plane-only) pods='' api_ip=127.0.0.1 in_net=() ;;
+  '') pods=yes api_ip=$control_ip ;;
+  --control-plane-only) pods='' api_ip=127.0.0.1 netns="" ;;
   *) die "usage: up.sh [--control-plane-only]" ;;
 esac
 [[ -x $bin/kube-apiserver ]] || die "nothing in $bin: run build.sh first"
-[[ ! $pods || $EUID == 0 ]] || die "only root can start a node"
+[[ ! $pods || $EUID == 0 ]] || die "only root can start nodes"
 port=${CLUSTER_PORT:-6443}
 etcd=http://127.0.0.1:$((port + 1))
 export KUBECONFIG=$kubeconfig
-
-# start NAME COMMAND...: runs the command in the background, in the cluster's
-# network. Uses nsenter, because "ip netns exec" would hide the cgroups.
-start() {
-  local name=$1
-  shift
-  setsid "${in_net[@]}" "$@" >"$run/log/$name.log" 2>&1 </dev/null &
-  echo $! >"$run/pid/$name"
-}
-
-# wait_for WHAT COMMAND...: waits until the command succeeds
-wait_for() {
-  local what=$1 end=$((SECONDS + 60)) file
-  shift
-  until "$@" >/dev/null 2>&1; do
-    for file in "$run"/pid/*; do
-      kill -0 "$(cat "$file")" 2>/dev/null || {
-        tail -n 20 "$run/log/${file##*/}.log" >&2
-        die "${file##*/} ended: $run/log/${file##*/}.log says more"
-      }
-    done
-    ((SECONDS < end)) || die "$what did not come up in time: see $run/log"
-    sleep 0.2
-  done
-}
 
 # Logs the pods' requests to the API server, so that a test can compare them with their rights
 audit_policy() {
@@ -100,7 +77,7 @@ cert apiserver /CN=kube-apiserver "IP:$api_ip,IP:$service_ip,DNS:localhost,DNS:k
 client admin /O=system:masters/CN=admin "$kubeconfig"
 client kube-controller-manager /CN=system:kube-controller-manager
 
-[[ ! $pods ]] || node_network
+[[ ! $pods ]] || network_create
 
 # Does not sync, because that is much faster, and a crash may lose this data.
 start etcd "$bin/etcd" --data-dir="$run/etcd" --unsafe-no-fsync \
@@ -135,18 +112,23 @@ else
   apiserver+=(--endpoint-reconciler-type=none) # the reconciler would refuse a loopback address
 fi
 start kube-apiserver "$bin/kube-apiserver" "${apiserver[@]}"
-[[ ! $pods ]] || node_prepare
+if [[ $pods ]]; then each_node node_prepare; fi
 wait_for "the API server" kubectl get --raw /readyz
 
+# A silent node is not ready after 20 s, not 50, so that tests wait less.
 start kube-controller-manager "$bin/kube-controller-manager" \
   --kubeconfig="$run/etc/kube-controller-manager.kubeconfig" \
   --bind-address=127.0.0.1 --secure-port="$((port + 3))" --leader-elect=false \
+  --node-monitor-grace-period=20s --node-monitor-period=2s \
   --flex-volume-plugin-dir="$run/volume-plugins" \
   --root-ca-file="$run/pki/ca.crt" \
   --cluster-signing-cert-file="$run/pki/ca.crt" --cluster-signing-key-file="$run/pki/ca.key" \
   --service-account-private-key-file="$run/pki/service-account.key" --use-service-account-credentials
-[[ ! $pods ]] || node_start
+if [[ $pods ]]; then
+  services_start
+  each_node node_start
+fi
 wait_for "the default service account" kubectl get serviceaccount default
-[[ ! $pods ]] || wait_for "the node" kubectl wait --for=condition=Ready "node/$node" --timeout=1s
+[[ ! $pods ]] || wait_for "the nodes" kubectl wait --for=condition=Ready "${nodes[@]/#/node/}" --timeout=1s
 
 echo "The cluster is up: export KUBECONFIG=$kubeconfig"

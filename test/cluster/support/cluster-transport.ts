@@ -8,7 +8,7 @@ import { isIP } from "node:net";
 import type { Transport, TransportConnection } from "../../../src/client/index.ts";
 import { nodeTransport } from "../../../src/client/transport-node.ts";
 
-/** The address that the recipe gives to the node. The cluster's DNS listens there too. */
+/** The address that the recipe gives to the control plane. The cluster's DNS listens there too. */
 export const CLUSTER_ADDRESS = "198.18.0.2";
 
 const resolver = new Resolver({ timeout: 500, tries: 1 });

@@ -18,6 +18,9 @@ const CLAIM: ResourceType = {
 
 const CLIENT_PORT = 2181;
 
+/** This machine, as pods see it. */
+const TESTS_ADDRESS = "198.18.0.1";
+
 /** Number of members in the connection string, whether or not that many exist. */
 const MEMBERS_MAX = 5;
 
@@ -27,6 +30,7 @@ interface Observed {
   readonly status?: {
     readonly phase?: string;
     readonly leader?: string;
+    readonly readyReplicas?: number;
     readonly version?: string;
     readonly ensembleUid?: string;
     readonly recovery?: {
@@ -61,9 +65,13 @@ export interface PodSeen {
     readonly deletionTimestamp?: string;
     readonly ownerReferences?: readonly { readonly uid: string }[];
   };
-  readonly spec: { readonly containers: readonly { readonly image: string }[] };
+  readonly spec: {
+    readonly nodeName?: string;
+    readonly containers: readonly { readonly image: string }[];
+  };
   readonly status: {
     readonly podIP?: string;
+    readonly containerStatuses?: readonly { readonly restartCount: number }[];
     readonly conditions?: readonly { readonly type: string; readonly status: string }[];
   };
 }
@@ -179,7 +187,22 @@ export class EnsembleOnCluster {
     await eventually(`${names.join(", ")} are gone`, areGone, timeoutMs);
   }
 
-  /** Asks each member about its TLS. */
+  /** Adds a NetworkPolicy that lets the tests' own process reach the members' admin ports. */
+  async admitTests(): Promise<void> {
+    const matchLabels = {
+      "app.kubernetes.io/instance": this.name,
+      "app.kubernetes.io/name": "ensemble",
+    };
+    const rule = { from: [{ ipBlock: { cidr: `${TESTS_ADDRESS}/32` } }], ports: [{ port: 8080 }] };
+    await apply({
+      apiVersion: "networking.k8s.io/v1",
+      kind: "NetworkPolicy",
+      metadata: { name: `${this.name}-tests`, namespace: this.namespace },
+      spec: { podSelector: { matchLabels }, ingress: [rule] },
+    });
+  }
+
+  /** Asks each member about its TLS. Needs `admitTests`. */
   async tls(): Promise<TlsSeen[]> {
     const ask = async ({ status }: PodSeen): Promise<TlsSeen> => {
       const headers = { connection: "close" };
@@ -237,7 +260,7 @@ export const OPERATOR = "app.kubernetes.io/name=ensemble-operator";
 /** Installs the operator with the manifest that users apply, and waits until it is running. */
 export async function installOperator(): Promise<void> {
   await kubectl("apply --server-side -f manifests/install.yaml");
-  await kubectl(`rollout status deployment -n ${OPERATOR_NAMESPACE} --timeout=60s`);
+  await kubectl(`rollout status deployment -n ${OPERATOR_NAMESPACE} --timeout=180s`);
 }
 
 /**

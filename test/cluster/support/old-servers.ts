@@ -1,6 +1,6 @@
 /**
  * Three ZooKeeper servers outside the cluster, as a team has them before it moves to Kubernetes.
- * They are in the node's network, where they reach the pods and look up the pods' names at the
+ * They are in the control plane's network, where they reach the pods and look up the pods' names at the
  * cluster's DNS.
  */
 import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";

@@ -15,6 +15,7 @@ import { OPERATOR_NAMESPACE } from "./ensemble-on-cluster.ts";
 import type { EnsembleOnCluster } from "./ensemble-on-cluster.ts";
 import { clusterEnv, get, kubectl, must, run } from "./kubectl.ts";
 import type { Ran } from "./kubectl.ts";
+import { NODES } from "./nodes.ts";
 
 const PATIENCE_MS = 120_000;
 const patiently = { timeout: PATIENCE_MS, interval: 200 };
@@ -70,7 +71,7 @@ export function testHealthyEnsemble(ensemble: EnsembleOnCluster): void {
       new RegExp(`^${await ensemble.leader()} +\\d +leader +serves`, "mu"),
     );
     expect(status.stdout).toContain("schedule three: archives every change");
-    expect(doctor.stdout).toMatch(/The loss of node \S+ stops the service/u);
+    expect(doctor.stdout).toContain("the ensemble survives the loss of any one host");
     expect(top).toMatchObject({ code: 0, stdout: expect.stringContaining("3 of 3 serving") });
   });
 
@@ -183,9 +184,9 @@ export function testRestore(ensemble: EnsembleOnCluster): void {
 export function testBrokenEnsemble(ensemble: EnsembleOnCluster): void {
   test("status tells the truth without a quorum and without an operator", async () => {
     const operator = `deployment/ensemble-operator -n ${OPERATOR_NAMESPACE}`;
-    const node = (await kubectl("get nodes -o name")).trim();
+    const nodes = NODES.join(" ");
     onTestFinished(async () => {
-      await kubectl(`uncordon ${node}`);
+      await kubectl(`uncordon ${nodes}`);
       await kubectl(`scale ${operator} --replicas=1`);
     });
     await kubectl(`scale ${operator} --replicas=0`);
@@ -204,7 +205,7 @@ export function testBrokenEnsemble(ensemble: EnsembleOnCluster): void {
     await expect
       .poll(last, patiently)
       .toMatchObject({ state: "well", operator: { isRunning: false } });
-    await kubectl(`cordon ${node}`);
+    await kubectl(`cordon ${nodes}`);
     await ensemble.deletePods(["three-0", "three-1"], PATIENCE_MS);
     await expect.poll(last, patiently).toMatchObject({
       state: "down",

@@ -10,7 +10,7 @@ import { connect } from "../../support/strict-client.ts";
 import { clusterTransport } from "./cluster-transport.ts";
 
 const SESSIONS = 4;
-const PAUSE_MS = 5;
+const PAUSE_MS = 40;
 
 /** Milliseconds above which a pause between acknowledged writes is a gap. Writes are far faster. */
 const GAP_MS = 200;

@@ -15,6 +15,13 @@ export interface EventRow extends Gaps {
   readonly tookMs: number;
 }
 
+interface LoadOptions {
+  /** The node to write below, which must not exist. @default "/load" */
+  readonly root?: string;
+  /** See `Pulse.isSyncReliable`. @default true */
+  readonly isSyncReliable?: boolean;
+}
+
 /** Writes that each writer must complete after an event, to measure its late effects too. */
 const WRITES_AFTER = 20;
 
@@ -33,14 +40,13 @@ export class UnderLoad {
     this.#load = load;
   }
 
-  /**
-   * Begins to write and read; the ensemble must already serve clients. `isSyncReliable`: see
-   * `Pulse.isSyncReliable`.
-   */
-  static async start(connectString: string, isSyncReliable = true): Promise<UnderLoad> {
-    const pulse = await Pulse.start(connectString, "/pulse", isSyncReliable);
-    const options = { transport: clusterTransport };
-    const load = await Workload.start(connectString, "/load", options);
+  /** Begins to write and read; the ensemble must already serve clients. */
+  static async start(connectString: string, options: LoadOptions = {}): Promise<UnderLoad> {
+    const { root = "/load", isSyncReliable = true } = options;
+    const pulse = await Pulse.start(connectString, `${root}-pulse`, isSyncReliable);
+    // A light load, because all pods and the control plane share the machine's cores.
+    const writing = { transport: clusterTransport, perBatch: 2, pauseMs: 200 };
+    const load = await Workload.start(connectString, root, writing);
     await load.progress(WRITES_AFTER);
     return new UnderLoad(connectString, pulse, load);
   }

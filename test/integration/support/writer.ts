@@ -13,12 +13,14 @@ import type { WriteRecord } from "./write-history.ts";
 export interface WriterOptions extends ClientOptions {
   /** Writes of each kind in a batch. Fewer keep the tree of a long run small. @default 3 */
   readonly perBatch?: number;
+  /**
+   * Milliseconds between batches, so that the history does not grow with the speed of the machine.
+   * @default 40
+   */
+  readonly pauseMs?: number;
 }
 
-/**
- * Milliseconds between batches, so that the history does not grow with the speed of the machine.
- */
-const pauseMs = 40;
+type Pace = Required<Pick<WriterOptions, "perBatch" | "pauseMs">>;
 
 /** Creates a node, however often the connection is lost. Another client may have created it. */
 export async function makeNode(client: EnsembleClient, path: string): Promise<void> {
@@ -41,16 +43,16 @@ export class Writer {
   readonly #home: string;
   /** The parent of the sequential nodes of all writers. */
   readonly #queue: string;
-  readonly #perBatch: number;
+  readonly #pace: Pace;
   /** Version of the node that is set with version checks; unknown after a lost reply. */
   #version: number | undefined = 0;
   #isStopping = false;
 
-  private constructor(client: EnsembleClient, home: string, queue: string, perBatch: number) {
+  private constructor(client: EnsembleClient, home: string, queue: string, pace: Pace) {
     this.#client = client;
     this.#home = home;
     this.#queue = queue;
-    this.#perBatch = perBatch;
+    this.#pace = pace;
   }
 
   /** Opens a session and makes the writer's own nodes; `queue` must exist. */
@@ -58,7 +60,7 @@ export class Writer {
     connectString: string,
     home: string,
     queue: string,
-    { perBatch = 3, ...options }: WriterOptions = {},
+    { perBatch = 3, pauseMs = 40, ...options }: WriterOptions = {},
   ): Promise<Writer> {
     const own = { sessionTimeoutMs: 10_000, firstConnectTimeoutMs: 20_000 };
     const client = await connect(connectString, { ...own, ...options });
@@ -68,7 +70,7 @@ export class Writer {
         makeNode(client, home + name),
       ),
     );
-    return new Writer(client, home, queue, perBatch);
+    return new Writer(client, home, queue, { perBatch, pauseMs });
   }
 
   get acknowledgedCount(): number {
@@ -80,7 +82,7 @@ export class Writer {
     while (!this.#isStopping) {
       await this.#findVersion();
       await this.#batch();
-      await sleep(pauseMs);
+      await sleep(this.#pace.pauseMs);
     }
   }
 
@@ -94,7 +96,7 @@ export class Writer {
 
   async #batch(): Promise<void> {
     const calls: Promise<void>[] = [];
-    for (let round = 0; round < this.#perBatch; round++) {
+    for (let round = 0; round < this.#pace.perBatch; round++) {
       calls.push(
         this.#create("unique", `${this.#home}/unique`),
         this.#create("sequential", this.#queue),

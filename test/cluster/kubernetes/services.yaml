@@ -1,5 +1,5 @@
-# What every cluster with a node has from the start: its storage class, and what
-# the two programs that Kubernetes itself does not know are allowed.
+# What every cluster with nodes has from the start: its storage class, and the
+# rights of the programs that Kubernetes itself does not know.
 apiVersion: storage.k8s.io/v1
 kind: StorageClass
 metadata:
@@ -43,3 +43,17 @@ kind: ClusterRoleBinding
 metadata: { name: test-cluster:coredns }
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: test-cluster:coredns }
 subjects: [{ apiGroup: rbac.authorization.k8s.io, kind: User, name: test-cluster:coredns }]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata: { name: test-cluster:network-policies }
+rules:
+  - { apiGroups: [""], resources: [pods, namespaces, nodes], verbs: [get, list, watch] }
+  - { apiGroups: [networking.k8s.io], resources: [networkpolicies], verbs: [list, watch] }
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata: { name: test-cluster:network-policies }
+roleRef:
+  { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: test-cluster:network-policies }
+subjects: [{ apiGroup: rbac.authorization.k8s.io, kind: User, name: test-cluster:network-policies }]

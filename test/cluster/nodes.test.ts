@@ -1,0 +1,143 @@
+/**
+ * An ensemble with a member on each of three nodes, behind its NetworkPolicy. The leader's node is
+ * drained, dies, and is cut off. Each time, clients write and check their acknowledged writes.
+ */
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import {
+  EnsembleOnCluster,
+  installOperator,
+  removeOperator,
+} from "./support/ensemble-on-cluster.ts";
+import type { PodSeen } from "./support/ensemble-on-cluster.ts";
+import { apply, kubectl } from "./support/kubectl.ts";
+import {
+  NODES,
+  ONE_IN_EACH_ZONE,
+  cutOffNode,
+  drainNode,
+  killNode,
+  repairNode,
+  whenNodeIsReady,
+} from "./support/nodes.ts";
+import { UnderLoad } from "./support/under-load.ts";
+import { HAS_PODS } from "./support/which-cluster.ts";
+
+const NAMESPACE = "nodes";
+const PATIENCE_MS = 180_000;
+const PATIENCE = { timeout: PATIENCE_MS, interval: 500 };
+
+const ensemble = new EnsembleOnCluster(NAMESPACE, "demo");
+
+/** Prints whether the address in its arguments accepts a connection. */
+const KNOCK = `net.connect(+process.argv[2],process.argv[1]).setTimeout(3000)
+.on("connect",()=>end("open")).on("error",()=>end("closed")).on("timeout",()=>end("closed"));
+const\tend=(text)=>{console.log(text);process.exit()}`;
+
+/** Connects from one pod to a port of another. */
+async function knock(from: string, to: PodSeen, port: number): Promise<string> {
+  const command = `node -e ${KNOCK} ${to.status.podIP} ${port}`;
+  return (await kubectl(`exec ${from} -n ${NAMESPACE} -- ${command}`)).trim();
+}
+
+async function podNamed(name: string): Promise<PodSeen | undefined> {
+  return (await ensemble.pods()).find(({ metadata }) => metadata.name === name);
+}
+
+/**
+ * Gives the leader's node a trouble under load, and repairs it once the others serve without it.
+ * Returns the former leader's pod from before and after that.
+ */
+async function troubleLeader(root: string, trouble: (node: string) => Promise<void>) {
+  await ensemble.whenReady(PATIENCE_MS);
+  const load = await UnderLoad.start(ensemble.connectString, { root });
+  const leader = await ensemble.leader();
+  const before = (await podNamed(leader))!;
+  const node = before.spec.nodeName!;
+  await load.during(`${root}: the leader's node is away`, async () => {
+    await trouble(node);
+    const others = (await ensemble.pods()).filter(({ metadata }) => metadata.name !== leader);
+    const leaders = expect.toBeOneOf(others.map(({ metadata }) => metadata.name));
+    await expect.poll(() => ensemble.leader(), PATIENCE).toEqual(leaders);
+    const ready = async () => (await ensemble.observe()).status?.readyReplicas;
+    await expect.poll(ready, PATIENCE).toBe(2);
+  });
+  await load.during(`${root}: it is back`, async () => {
+    await repairNode(node);
+    await ensemble.whenReady(PATIENCE_MS);
+  });
+  console.log(load.format());
+  expect(await load.finish()).toEqual([]);
+  return { before, after: (await podNamed(leader))! };
+}
+
+const restartsOf = ({ status }: PodSeen) => status.containerStatuses?.[0]?.restartCount ?? NaN;
+
+describe.skipIf(!HAS_PODS)("On three nodes", () => {
+  beforeAll(async () => {
+    await installOperator();
+    await apply({ apiVersion: "v1", kind: "Namespace", metadata: { name: NAMESPACE } });
+    await ensemble.want({
+      storage: { size: "100Mi" },
+      config: { tickTime: 500 },
+      resources: { requests: { cpu: "10m", memory: "64Mi" } },
+      podTemplate: { ...ONE_IN_EACH_ZONE, terminationGracePeriodSeconds: 10 },
+    });
+    await ensemble.whenReady(PATIENCE_MS);
+  });
+
+  afterAll(async () => {
+    await kubectl(`delete namespace ${NAMESPACE} --timeout=110s`);
+    await removeOperator();
+  });
+
+  test("each member has its own node and zone", async () => {
+    const pods = await ensemble.pods();
+    expect(pods.map(({ spec }) => spec.nodeName).sort()).toEqual(NODES);
+    const zones = "{..labels.topology\\.kubernetes\\.io/zone}";
+    expect(await kubectl(`get nodes -o jsonpath=${zones}`)).toBe("zone-1 zone-2 zone-3");
+  });
+
+  test("a stranger's pod reaches the ports for clients and metrics, and no other", async () => {
+    const idle = "node -e setInterval(()=>{},1e3)";
+    await kubectl(`run stranger -n ${NAMESPACE} --image=ensemble:0.1.0 --command -- ${idle}`);
+    await kubectl(`wait --for=condition=Ready pod/stranger -n ${NAMESPACE} --timeout=120s`);
+    const leader = (await podNamed(await ensemble.leader()))!;
+    const follower = leader.metadata.name === "demo-0" ? "demo-1" : "demo-0";
+    // So these ports are closed by the policy, and not for lack of a listener.
+    expect(await knock(follower, leader, 2888)).toBe("open");
+    expect(await knock(follower, leader, 3888)).toBe("open");
+    const ports = [2181, 7000, 2888, 3888, 8080];
+    expect(await Promise.all(ports.map((port) => knock("stranger", leader, port)))).toEqual([
+      "open",
+      "open",
+      "closed",
+      "closed",
+      "closed",
+    ]);
+    await kubectl(`delete pod stranger -n ${NAMESPACE} --grace-period=1`);
+  });
+
+  test("no session and no acknowledged write is lost when the leader's node is drained", async () => {
+    const { before, after } = await troubleLeader("/drained", drainNode);
+    expect(after.metadata.uid).not.toBe(before.metadata.uid);
+  });
+
+  test("no session and no acknowledged write is lost when the leader's node dies", async () => {
+    const { before, after } = await troubleLeader("/dead", async (node) => {
+      await killNode(node);
+      await whenNodeIsReady(node, "Unknown");
+    });
+    expect(after.metadata.uid).toBe(before.metadata.uid);
+    expect(restartsOf(after)).toBeGreaterThan(restartsOf(before));
+  });
+
+  test("no session and no acknowledged write is lost when the leader's node is cut off", async () => {
+    const { before, after } = await troubleLeader("/cut", async (node) => {
+      await cutOffNode(node);
+      await whenNodeIsReady(node, "Unknown");
+    });
+    // The former leader has run all the time.
+    expect(after.metadata.uid).toBe(before.metadata.uid);
+    expect(restartsOf(after)).toBe(restartsOf(before));
+  });
+});
