@@ -36,7 +36,12 @@ function readManifest(): Manifest {
 }
 
 beforeAll(async () => {
-  await runCommand("npm", ["pack", "--pack-destination", folder], { cwd: root, timeoutMs });
+  // Packing builds the program again, so it is done in a copy.
+  const copy = join(folder, "checkout");
+  const leftOut = [".git", "node_modules", "dist", "data", "test"].map((name) => join(root, name));
+  cpSync(root, copy, { recursive: true, filter: (path) => !leftOut.includes(path) });
+  symlinkSync(join(root, "node_modules"), join(copy, "node_modules"));
+  await runCommand("npm", ["pack", "--pack-destination", folder], { cwd: copy, timeoutMs });
   mkdirSync(installed, { recursive: true });
   const unpack = ["-xzf", join(folder, "ensemble-0.1.0.tgz"), "--strip-components=1"];
   await runCommand("tar", [...unpack, "-C", installed], { cwd: folder, timeoutMs });

@@ -308,19 +308,24 @@ describe("secureClientPort", () => {
 
   test("counts maxClientCnxns separately, logs refused clients, and frees closed connections", async () => {
     const logger = new WarningLogger();
-    const { secure: port, plain } = await start([secure, "maxClientCnxns=2"], logger);
+    const { secure: port, plain } = await start(
+      // The connections that fill the limit have no session, and must stay however slow the test is.
+      [secure, "maxClientCnxns=2", "nio.sessionlessCnxnTimeout=600000"],
+      logger,
+    );
     const tls = [
       await RawClient.dialTls(port, as(alice)),
       await RawClient.dialTls(port, as(alice)),
     ];
     const others = [await RawClient.dial(plain), await RawClient.dial(plain)];
+    const fromMs = performance.now();
     for (const dial of [1, 2, 3]) await (await RawClient.dial(dial === 3 ? port : plain)).closed;
-    expect(logger.warnings).toEqual([
-      {
-        message: "Too many connections from one address: refusing another",
-        fields: { remote: "127.0.0.1", maxClientCnxns: 2 },
-      },
-    ]);
+    // A busy machine adds other warnings, and the same one may come again every 5 s.
+    const message = "Too many connections from one address: refusing another";
+    const refusals = logger.warnings.filter((warning) => warning.message === message);
+    expect(refusals[0]?.fields).toEqual({ remote: "127.0.0.1", maxClientCnxns: 2 });
+    expect(refusals.length).toBeLessThanOrEqual(1 + (performance.now() - fromMs) / 5000);
+    expect([...tls, ...others].filter((client) => client.isClosed)).toEqual([]);
     await tls[0]!.destroy();
     await expect.poll(() => isLetIn(port, alice)).toBe(true);
     for (const client of [...tls, ...others]) await client.destroy();

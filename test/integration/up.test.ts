@@ -2,18 +2,13 @@
  * `ensemble up` and `ensemble server` as a user runs them: the real command, real servers, on
  * ports that happen to be free.
  */
-import {
-  chmodSync,
-  existsSync,
-  mkdirSync,
-  readFileSync,
-  readdirSync,
-  writeFileSync,
-} from "node:fs";
+import { existsSync, mkdirSync, readFileSync, readdirSync, writeFileSync } from "node:fs";
 import { connect as openSocket } from "node:net";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { findFreePorts } from "../support/processes/ports.ts";
+import { runCommand } from "../support/processes/run-command.ts";
+import { ENTRY_POINT } from "../support/entry-point.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { connect } from "../support/strict-client.ts";
 import { ANY_PORTS, CommandRun } from "./support/command-run.ts";
@@ -148,18 +143,19 @@ describe("ensemble up", () => {
     expect(readdirSync(folder)).toEqual(yaml === null ? [] : ["e.yaml"]);
   });
 
-  test.skipIf(process.getuid?.() === 0)(
-    "refuses an unwritable folder with a one-line error",
-    async () => {
-      const folder = folderWith(YAML);
-      const locked = join(folder, "locked");
-      mkdirSync(locked);
-      chmodSync(locked, 0o500);
-      const run = CommandRun.up(folder, ...ANY_PORTS, "--data-dir", "locked");
-      expect(await run.exit).toBe(1);
-      expect(run.output).toMatch(/^ensemble: Cannot write .*: permission denied\n$/u);
-    },
-  );
+  test("refuses an unwritable folder with a one-line error", async () => {
+    const folder = folderWith(YAML);
+    mkdirSync(join(folder, "locked"), 0o500);
+    // Root may write anywhere, unless it gives up that right.
+    const limit = process.getuid?.() === 0 ? ["setpriv", "--bounding-set=-dac_override"] : [];
+    const up = [ENTRY_POINT, "up", "e.yaml", "--no-console", ...ANY_PORTS, "--data-dir", "locked"];
+    const [program = "", ...args] = [...limit, process.execPath, ...up];
+    expect(await runCommand(program, args, { cwd: folder, allowFailure: true })).toEqual({
+      exitCode: 1,
+      stdout: "",
+      stderr: expect.stringMatching(/^ensemble: Cannot write .*: permission denied\n$/u),
+    });
+  });
 });
 
 describe("ensemble server", () => {

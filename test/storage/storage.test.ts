@@ -2,7 +2,7 @@
 import { chmodSync, mkdirSync, readFileSync, readdirSync, statSync, writeFileSync } from "node:fs";
 import { renameSync, rmSync } from "node:fs";
 import path from "node:path";
-import { describe, expect, test } from "vitest";
+import { describe, expect, onTestFinished, test } from "vitest";
 import { Storage, StorageError } from "../../src/storage/index.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import {
@@ -74,9 +74,14 @@ describe("open()", () => {
     await expect(Storage.open(optionsFor(dataDir))).rejects.toBeInstanceOf(StorageError);
   });
 
-  test.skipIf(process.getuid?.() === 0)("refuses a folder that it cannot write", async () => {
+  test("refuses a folder that it cannot write", async () => {
     const folder = temporaryFolder();
     chmodSync(folder, 0o555);
+    // Root may write anywhere.
+    if (process.geteuid?.() === 0) {
+      process.seteuid?.(65_534);
+      onTestFinished(() => process.seteuid?.(0));
+    }
     await expect(Storage.open(optionsFor(folder))).rejects.toMatchObject({ code: "not-writable" });
   });
 
