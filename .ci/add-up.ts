@@ -1,95 +1,85 @@
 /**
- * Adds up the results of a CI run: the counts in Vitest's JSON reports, the suites without a
- * report, and the commands that failed although no test did. A run with any problem must never show
- * zero failures. A test file that did not load has no tests to count, and a command can fail before
- * its first suite. Pure: `.ci/sum.ts` reads the files and prints.
+ * Adds up the results of a CI run. A run with any problem must never show zero failures. So these
+ * count as failures too: a suite without a report, a skipped test, and a command that failed
+ * although no test did. Pure: `.ci/sum.ts` reads the files and prints.
  */
 
 /** A command of the run, its exit code, and the suites whose reports it should have written. */
 export interface Step {
+  readonly name: string;
   readonly command: string;
-  readonly exitCode: number;
+  /** Null if the caller has switched the step off. */
+  readonly exitCode: number | null;
+  readonly seconds: number;
   readonly suites: readonly string[];
 }
 
-/** The part of Vitest's JSON report that is read here. */
-export interface Report {
-  readonly testResults: readonly {
-    readonly name: string;
-    readonly status: string;
-    /** The reason why a file did not load. */
-    readonly message?: string;
-    readonly assertionResults: readonly {
-      readonly status: string;
-      readonly fullName: string;
-      readonly failureMessages?: readonly string[];
-    }[];
-  }[];
+/** The result of one test file. */
+export interface FileReport {
+  /** The path from the root of the checkout. */
+  readonly name: string;
+  readonly seconds: number;
+  readonly passed: number;
+  readonly failures: readonly string[];
+  readonly skipped: readonly string[];
 }
 
 export interface Total {
   readonly passed: number;
   readonly failed: number;
-  /** One line for each suite, each skipped test, and each failure. */
+  /** One line for each step, and for each test that failed or was skipped. */
   readonly lines: readonly string[];
 }
 
-/** Adds up `steps`. `reports` holds the report of each suite that wrote one. */
-export function addUp(steps: readonly Step[], reports: ReadonlyMap<string, Report>): Total {
-  let passed = 0;
-  let failed = 0;
-  const lines: string[] = [];
-  for (const step of steps) {
-    let failedInStep = 0;
-    for (const suite of step.suites) {
-      const report = reports.get(suite);
-      if (report === undefined) {
-        failedInStep++;
-        lines.push(`${suite}: DID NOT RUN (${step.command})`);
-        continue;
-      }
-      const count = countReport(report);
-      passed += count.passed;
-      failedInStep += count.failures.length;
-      lines.push(`${suite}: ${count.passed} passed, ${count.failures.length} failed`);
-      for (const test of count.skipped) lines.push(`${suite}: SKIPPED ${test}`);
-      for (const failure of count.failures) lines.push(`${suite}: FAILED ${failure}`);
-    }
-    if (step.exitCode !== 0 && failedInStep === 0) {
-      failedInStep = 1;
-      lines.push(`FAILED with exit code ${step.exitCode}: ${step.command}`);
-    }
-    failed += failedInStep;
-  }
-  if (passed + failed === 0) return { passed, failed: 1, lines: [...lines, "NOTHING RAN"] };
+type Reports = ReadonlyMap<string, readonly FileReport[]>;
+
+/**
+ * Adds up `steps`.
+ * @param reports has the files of each suite that wrote a report.
+ * @param excused names the test files that may skip tests.
+ */
+export function addUp(
+  steps: readonly Step[],
+  reports: Reports,
+  excused: readonly string[] = [],
+): Total {
+  const totals = steps.map((step) => addUpStep(step, reports, excused));
+  const passed = totals.reduce((sum, total) => sum + total.passed, 0);
+  const failed = totals.reduce((sum, total) => sum + total.failed, 0);
+  const lines = totals.flatMap((total) => total.lines);
+  if (passed + failed === 0) return { passed, failed: 1, lines: [...lines, "NO TEST RAN"] };
   return { passed, failed, lines };
 }
 
-interface Count {
-  passed: number;
-  readonly failures: string[];
-  readonly skipped: string[];
-}
-
-function countReport(report: Report): Count {
-  const count: Count = { passed: 0, failures: [], skipped: [] };
-  for (const file of report.testResults) {
-    const before = count.failures.length;
-    for (const test of file.assertionResults) {
-      if (test.status === "passed") count.passed++;
-      else if (test.status === "failed")
-        count.failures.push(named(test.fullName, test.failureMessages?.[0]));
-      else count.skipped.push(test.fullName);
-    }
-    if (file.status === "failed" && count.failures.length === before) {
-      count.failures.push(named(file.name, file.message));
-    }
+function addUpStep(step: Step, reports: Reports, excused: readonly string[]): Total {
+  const { name, command, exitCode, seconds, suites } = step;
+  if (exitCode === null) return { passed: 0, failed: 0, lines: [`${name}: SWITCHED OFF`] };
+  const files = suites.flatMap((suite) => reports.get(suite) ?? []);
+  const skips = (areExcused: boolean): string[] =>
+    files
+      .filter((file) => excused.includes(file.name) === areExcused)
+      .flatMap((file) => file.skipped.map((test) => `${file.name}: ${test}`));
+  const failures = [
+    ...suites.filter((suite) => !reports.has(suite)).map((suite) => `DID NOT RUN: ${suite}`),
+    ...files.flatMap((file) => file.failures.map((test) => `FAILED ${file.name}: ${test}`)),
+    ...skips(false).map((test) => `DID NOT RUN: ${test}`),
+  ];
+  if (exitCode !== 0 && failures.length === 0) {
+    failures.push(`FAILED with exit code ${exitCode}: ${command}`);
   }
-  return count;
+  const passed = files.reduce((sum, file) => sum + file.passed, 0);
+  const verdict = failures.length === 0 ? "ok" : "FAILED";
+  const result = suites.length > 0 ? `${passed} passed, ${failures.length} failed` : verdict;
+  const details = [...failures, ...skips(true).map((test) => `SWITCHED OFF ${test}`)];
+  const lines = [`${name}: ${result}, in ${seconds} s`, ...details.map((line) => `  ${line}`)];
+  return { passed, failed: failures.length, lines };
 }
 
-/** Returns what failed, with the first line of the reason. */
-function named(what: string, why = ""): string {
-  const [line = ""] = why.split("\n");
-  return line === "" ? what : `${what}: ${line}`;
+/** Returns a line for each of the `count` slowest files. */
+export function listSlowest(reports: Reports, count: number): string[] {
+  return [...reports.values()]
+    .flat()
+    .toSorted((one, other) => other.seconds - one.seconds)
+    .slice(0, count)
+    .map(({ name, seconds }) => `${seconds.toFixed(0).padStart(6)} s  ${name}`);
 }

@@ -1,4 +1,4 @@
-/** The options that the package's bundle and the single file share. */
+/** The options for the package's bundle, and those that the single file shares with it. */
 import type { BuildOptions } from "rolldown";
 
 export const programOptions = {
@@ -18,3 +18,9 @@ export const programOptions = {
     },
   },
 } satisfies BuildOptions;
+
+/** Returns the options for the bundle of the package, in the folder `dir`. */
+export function packageOptions(dir: string): BuildOptions {
+  const output = { dir, chunkFileNames: "[name].chunk.js", comments: false };
+  return { ...programOptions, external: /^[^./]/u, output };
+}

@@ -4,10 +4,6 @@
  * users can audit and update them.
  */
 import { build } from "rolldown";
-import { programOptions } from "./bundle-options.ts";
+import { packageOptions } from "./bundle-options.ts";
 
-await build({
-  ...programOptions,
-  external: /^[^./]/u,
-  output: { dir: "dist/main", chunkFileNames: "[name].chunk.js", comments: false },
-});
+await build(packageOptions("dist/main"));

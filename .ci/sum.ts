@@ -1,33 +1,44 @@
 /**
- * Prints the result of a CI run: `node .ci/sum.ts <folder>`. The folder holds the suites' JSON
- * reports and `steps.tsv`, which has a line for each command: exit code, command, and suites
- * separated by commas. The last line printed is always "N passed, N failed". The exit code is 1 if
- * anything failed or did not run.
+ * Prints the result of a CI run: `node .ci/sum.ts FOLDER [EXCUSED FILE...]`. `steps.sh` has written
+ * the folder. Its `steps.tsv` has a line for each step, and a subfolder of the step's name has the
+ * reports of its suites. The last line printed is always "N passed, N failed". The exit code is 1
+ * if anything failed or did not run.
  */
 
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { addUp } from "./add-up.ts";
-import type { Report, Step } from "./add-up.ts";
+import { addUp, listSlowest } from "./add-up.ts";
+import type { FileReport, Step } from "./add-up.ts";
 
-const [folder] = process.argv.slice(2);
+const SLOWEST = 20;
+
+const [folder, ...excused] = process.argv.slice(2);
 if (folder === undefined) throw new Error("Cannot add up: name the folder of the reports");
 
 const steps = readFileSync(join(folder, "steps.tsv"), "utf8")
   .split("\n")
   .filter((line) => line !== "")
   .map((line): Step => {
-    const [exitCode = "", command = "", suites = ""] = line.split("\t");
-    return { exitCode: Number(exitCode), command, suites: suites.split(",").filter(Boolean) };
+    const [name = "", exitCode = "", seconds = "", suites = "", command = ""] = line.split("\t");
+    return {
+      name,
+      command,
+      exitCode: exitCode === "off" ? null : Number(exitCode),
+      seconds: Number(seconds),
+      suites: suites === "-" ? [] : suites.split(",").map((suite) => join(name, suite)),
+    };
   });
 
-const reports = new Map<string, Report>();
+const reports = new Map<string, FileReport[]>();
 for (const suite of steps.flatMap((step) => step.suites)) {
   const file = join(folder, `${suite}.json`);
-  if (existsSync(file)) reports.set(suite, JSON.parse(readFileSync(file, "utf8")) as Report);
+  if (existsSync(file)) reports.set(suite, JSON.parse(readFileSync(file, "utf8")) as FileReport[]);
 }
 
-const total = addUp(steps, reports);
-console.log(["", ...total.lines].join("\n"));
+const total = addUp(steps, reports, excused);
+const slowest = listSlowest(reports, SLOWEST);
+console.log(
+  ["", `The ${slowest.length} slowest files:`, ...slowest, "", ...total.lines].join("\n"),
+);
 console.log(`${total.passed} passed, ${total.failed} failed`);
 process.exitCode = total.failed === 0 ? 0 : 1;

@@ -1,59 +1,58 @@
 /** Tests of the sum of a CI run. Whatever goes wrong, the sum must show at least one failure. */
 
 import { expect, test } from "vitest";
-import { addUp } from "../../.ci/add-up.ts";
-import type { Report, Step } from "../../.ci/add-up.ts";
+import { addUp, listSlowest } from "../../.ci/add-up.ts";
+import type { FileReport, Step } from "../../.ci/add-up.ts";
 
-const step: Step = { command: "npm test", exitCode: 0, suites: ["unit", "sim"] };
+const step: Step = { name: "test", command: "npm test", exitCode: 0, seconds: 9, suites: ["unit"] };
 
-function report(...statuses: string[]): Report {
-  const assertionResults = statuses.map((status, index) => ({
-    status,
-    fullName: `t${index}`,
-    failureMessages: status === "failed" ? ["Error: no\n  at x.test.ts:1"] : [],
-  }));
-  const status = statuses.includes("failed") ? "failed" : "passed";
-  return { testResults: [{ name: "x.test.ts", status, assertionResults }] };
+function unit(...files: Partial<FileReport>[]): Map<string, FileReport[]> {
+  const passing = { name: "x.test.ts", seconds: 1, passed: 2, failures: [], skipped: [] };
+  return new Map([["unit", files.map((file) => ({ ...passing, ...file }))]]);
 }
 
-test("addUp() sums the suites' counts, and names skipped and failed tests", () => {
-  const reports = new Map([
-    ["unit", report("passed", "passed", "pending")],
-    ["sim", report("passed", "failed")],
-  ]);
-  expect(addUp([{ ...step, exitCode: 1 }], reports)).toEqual({
-    passed: 3,
+test("addUp() sums the counts of the files, and names the failed tests", () => {
+  expect(addUp([{ ...step, exitCode: 1 }], unit({}, { failures: ["t1: no"] }))).toEqual({
+    passed: 4,
     failed: 1,
-    lines: [
-      "unit: 2 passed, 0 failed",
-      "unit: SKIPPED t2",
-      "sim: 1 passed, 1 failed",
-      "sim: FAILED t1: Error: no",
-    ],
+    lines: ["test: 4 passed, 1 failed, in 9 s", "  FAILED x.test.ts: t1: no"],
   });
 });
 
 test("addUp() counts a suite without a report as a failure", () => {
-  expect(addUp([step], new Map([["unit", report("passed")]]))).toMatchObject({
-    passed: 1,
-    failed: 1,
+  const steps = [{ ...step, suites: ["unit", "sim"] }];
+  expect(addUp(steps, unit({}))).toMatchObject({ passed: 2, failed: 1 });
+});
+
+test("addUp() counts a skipped test as a failure, unless the caller has named its file", () => {
+  const reports = unit({ skipped: ["needs root"] });
+  expect(addUp([step], reports, ["other.test.ts"])).toMatchObject({ passed: 2, failed: 1 });
+  expect(addUp([step], reports, ["x.test.ts"])).toEqual({
+    passed: 2,
+    failed: 0,
+    lines: ["test: 2 passed, 0 failed, in 9 s", "  SWITCHED OFF x.test.ts: needs root"],
+  });
+});
+
+test("addUp() names a step that the caller has switched off, and wants no report of it", () => {
+  const off = { ...step, name: "cluster", exitCode: null, suites: ["cluster"] };
+  expect(addUp([step, off], unit({}))).toEqual({
+    passed: 2,
+    failed: 0,
+    lines: ["test: 2 passed, 0 failed, in 9 s", "cluster: SWITCHED OFF"],
   });
 });
 
 test("addUp() counts a failed command as a failure even if its tests passed", () => {
-  const reports = new Map([
-    ["unit", report("passed")],
-    ["sim", report("passed")],
-  ]);
-  expect(addUp([{ ...step, exitCode: 1 }], reports)).toMatchObject({ passed: 2, failed: 1 });
+  expect(addUp([{ ...step, exitCode: 1 }], unit({}))).toMatchObject({ passed: 2, failed: 1 });
 });
 
-test("addUp() counts a test file that did not load as a failure", () => {
-  const broken = { testResults: [{ name: "x.test.ts", status: "failed", assertionResults: [] }] };
-  const steps = [{ ...step, suites: ["unit"] }];
-  expect(addUp(steps, new Map([["unit", broken]]))).toMatchObject({ passed: 0, failed: 1 });
-});
-
-test("addUp() counts an empty run as a failure", () => {
+test("addUp() counts a run without tests as a failure", () => {
   expect(addUp([], new Map())).toMatchObject({ passed: 0, failed: 1 });
+  expect(addUp([{ ...step, exitCode: null }], new Map())).toMatchObject({ passed: 0, failed: 1 });
+});
+
+test("listSlowest() begins with the slowest file", () => {
+  const reports = unit({ name: "a", seconds: 2 }, { name: "b", seconds: 61.7 }, { name: "c" });
+  expect(listSlowest(reports, 2)).toEqual(["    62 s  b", "     2 s  a"]);
 });

@@ -1,16 +1,16 @@
 /** Starts on damaged encrypted files. None may bring data that was not written. */
-import { expect, test, vi } from "vitest";
+import { expect, test } from "vitest";
 import { StorageError } from "../../src/storage/index.ts";
 import { appendAll, freshStorage, range, recoverFrom } from "../storage/support/storage-world.ts";
 import { keysOf } from "../support/disk-keys.ts";
 import { MemoryFiles } from "../support/memory-files.ts";
+import { fixRandomness } from "./support/fix-randomness.ts";
 import { FUZZING, fuzz } from "./support/fuzz.ts";
 
 // A fixed salt, so that a seed always gives the same files.
-vi.mock("node:crypto", async (original) => ({
-  ...(await original<object>()),
+fixRandomness({
   randomFillSync: (bytes: Buffer, at: number, count: number) => bytes.fill("salt", at, at + count),
-}));
+});
 
 const keys = keysOf(1);
 

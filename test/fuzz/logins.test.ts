@@ -13,15 +13,15 @@ import { Key, Usage } from "../../src/kerberos/key.ts";
 import { DigestMd5Acceptor, DigestMd5Initiator, SaslError } from "../../src/sasl/index.ts";
 import type { SaslAcceptor, SaslInitiator } from "../../src/sasl/index.ts";
 import { NOW_MS, issue, newEntry } from "../kerberos/support/realm.ts";
+import { fixRandomness } from "./support/fix-randomness.ts";
 import { FUZZING, fuzz } from "./support/fuzz.ts";
 import type { Damage } from "./support/fuzz.ts";
 
 // Fixed keys and nonces, so that a seed always gives the same messages.
-vi.mock("node:crypto", async (original) => ({
-  ...(await original<object>()),
+fixRandomness({
   randomBytes: (count: number) => Buffer.alloc(count, "fixed"),
   randomInt: () => 123_456,
-}));
+});
 
 type Ends = readonly [SaslInitiator, SaslAcceptor];
 

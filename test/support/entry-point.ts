@@ -1,7 +1,12 @@
 /** The `ensemble` program that tests start as a process. */
-import { fileURLToPath } from "node:url";
+import { resolve } from "node:path";
 
-/** With ENSEMBLE_TEST_BUILT, tests run the built program. It starts in half the time. */
-const file = process.env["ENSEMBLE_TEST_BUILT"] ? "dist/main/ensemble.js" : "src/main/ensemble.ts";
-
-export const ENTRY_POINT = fileURLToPath(new URL(`../../${file}`, import.meta.url));
+/**
+ * Under Vitest, `runner/bundle-program.ts` names a fresh bundle, unless the caller has named a
+ * program. Other commands, such as benchmarks, start the sources by default.
+ */
+export const ENTRY_POINT = resolve(
+  import.meta.dirname,
+  "../..",
+  process.env["ENSEMBLE_TEST_PROGRAM"] ?? "src/main/ensemble.ts",
+);

@@ -2,12 +2,10 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { text } from "node:stream/consumers";
-import { fileURLToPath } from "node:url";
-
-const PROGRAM = fileURLToPath(new URL("../../../bin/ensemble", import.meta.url));
+import { ENTRY_POINT } from "../../support/entry-point.ts";
 
 export async function runAdopt(...args: readonly string[]) {
-  const child = spawn(PROGRAM, ["adopt", ...args]);
+  const child = spawn(process.execPath, [ENTRY_POINT, "adopt", ...args]);
   const ended = once(child, "close");
   const [stdout, stderr] = await Promise.all([text(child.stdout), text(child.stderr), ended]);
   const [, blocking = ""] = /^This blocks the import:\n((?: .*\n)*)/mu.exec(stderr) ?? [];

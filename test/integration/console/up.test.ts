@@ -4,13 +4,13 @@ import { existsSync, readFileSync, readdirSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
-import { beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { describe, expect, onTestFinished, test } from "vitest";
 import { Perms } from "../../../src/client/index.ts";
 import { connect } from "../../support/strict-client.ts";
 import { temporaryFolder } from "../../support/temporary-folder.ts";
 import { ANY_PORTS, CommandRun } from "../support/command-run.ts";
 import { eventually } from "../support/test-ensemble.ts";
-import { ConsoleAddress, buildPageOnce } from "./support/console-process.ts";
+import { ConsoleAddress } from "./support/console-process.ts";
 import { expectServedPage } from "./support/served-page.ts";
 
 function startUp(...flags: string[]) {
@@ -43,8 +43,6 @@ function consolePidOf({ child }: CommandRun): number {
 }
 
 describe.skipIf(!existsSync("/proc/self/status"))("the console of ensemble up", () => {
-  beforeAll(buildPageOnce);
-
   test("follows the members, logs changes, keeps its token secret, and stops at Ctrl-C", async () => {
     const { run, write, data } = startUp();
     const address = await run.consoleAddress();

@@ -1,5 +1,5 @@
 /** `ensemble console` as a process that several tests share, and its calls without a browser. */
-import { execFileSync, spawn } from "node:child_process";
+import { spawn } from "node:child_process";
 import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { createInterface } from "node:readline";
@@ -10,14 +10,6 @@ import { ENTRY_POINT } from "../../../support/entry-point.ts";
 import { logWatch } from "../../../support/secrets/log-watch.ts";
 
 type Result<Name extends CallName> = AllCalls[Name]["result"];
-
-let isBuilt = process.env["ENSEMBLE_TEST_BUILT"] !== undefined;
-
-/** The sources need a page that is built from the same sources. */
-export function buildPageOnce(): void {
-  if (!isBuilt) execFileSync(process.execPath, [".ci/bundle-page.ts"]);
-  isBuilt = true;
-}
 
 /** A console at the address that it has printed. */
 export class ConsoleAddress {
@@ -87,7 +79,6 @@ export class ConsoleProcess extends ConsoleAddress {
 
   /** Starts any program that prints the address of a console. The test must stop it. */
   static async run(program: string, args: string[], env = process.env): Promise<ConsoleProcess> {
-    buildPageOnce();
     const child = spawn(program, args, { env });
     const errors: string[] = [];
     child.stderr.on("data", (chunk: Buffer) => errors.push(chunk.toString()));

@@ -1,0 +1,27 @@
+/**
+ * Bundles the sources once for a run of the tests, as the package has them. The bundle starts in a
+ * quarter of the time that the sources take. It lies outside the checkout, so `dist/` is untouched,
+ * and a test never runs an outdated build.
+ */
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join, resolve } from "node:path";
+import { build } from "rolldown";
+import { buildPage } from "../../../.ci/build-page.ts";
+import { packageOptions } from "../../../.ci/bundle-options.ts";
+
+/** Vitest calls this function for each suite before its tests, and the result after them. */
+export async function setup(): Promise<(() => void) | undefined> {
+  if (process.env["ENSEMBLE_TEST_PROGRAM"] !== undefined) return undefined;
+  const root = mkdtempSync(join(tmpdir(), "ensemble-program-"));
+  for (const name of ["package.json", "node_modules", "manifests"]) {
+    symlinkSync(resolve(name), join(root, name));
+  }
+  await build(packageOptions(join(root, "dist/main")));
+  mkdirSync(join(root, "dist/console"));
+  writeFileSync(join(root, "dist/console/page.json"), JSON.stringify(await buildPage()));
+  process.env["ENSEMBLE_TEST_PROGRAM"] = join(root, "dist/main/ensemble.js");
+  // Saves each start the compilation of the bundle and of its packages.
+  process.env["NODE_COMPILE_CACHE"] = join(root, "compiled");
+  return () => rmSync(root, { recursive: true, force: true, maxRetries: 3 });
+}
