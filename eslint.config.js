@@ -4,6 +4,7 @@
 
 import js from "@eslint/js";
 import { defineConfig, globalIgnores } from "eslint/config";
+import regexp from "eslint-plugin-regexp";
 import tseslint from "typescript-eslint";
 
 /** Files that are data in the shape of code: their length says nothing about their difficulty. */
@@ -138,6 +139,19 @@ export default defineConfig(
           types: ["boolean", "number", "string"],
           format: ["UPPER_CASE"],
         },
+      ],
+    },
+  },
+  {
+    // An expression takes time in proportion to its input, which may be a megabyte from anybody.
+    // `/(?<!:):+$/` does what `/:+$/` does, without a new attempt at each colon.
+    files: ["src/**/*.{ts,tsx}"],
+    plugins: { regexp },
+    rules: {
+      "regexp/no-super-linear-backtracking": ["error", { report: "potential" }],
+      "regexp/no-super-linear-move": [
+        "error",
+        { report: "potential", ignorePartial: false, ignoreSticky: false },
       ],
     },
   },

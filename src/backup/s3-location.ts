@@ -31,7 +31,7 @@ export function parseS3Location(location: string): S3Location {
   if (unknown !== undefined) {
     throw wrong(`'${unknown}' is unknown; expected ${PARAMETERS.join(", ")}`);
   }
-  const folder = decodeURIComponent(url.pathname).replaceAll(/^\/+|\/+$/gu, "");
+  const folder = decodeURIComponent(url.pathname).replaceAll(/^\/+|(?<!\/)\/+$/gu, "");
   const endpoint = url.searchParams.get("endpoint") ?? undefined;
   if (endpoint !== undefined && !/^https?:$/u.test(URL.parse(endpoint)?.protocol ?? "")) {
     throw wrong(`endpoint is '${endpoint}'; expected a URL such as https://s3.example.com`);

@@ -42,11 +42,10 @@ export function formatServer({ host, port }: ServerAddress): string {
   return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
-const bracketed = /^\[(?<host>[0-9A-Fa-f:.]*:[0-9A-Fa-f:.]*(?:%\w+)?)\](?::(?<port>.*))?$/u;
+const bracketed = /^\[(?<host>[0-9A-Fa-f.]*:[0-9A-Fa-f:.]*(?:%\w+)?)\](?::(?<port>.*))?$/u;
 const plain = /^(?<host>[^:[\]\s]+)(?::(?<port>[^:]*))?$/u;
 /** An IPv6 address without brackets and port: eight groups, or fewer around "::". */
-const bareIpv6 =
-  /^(?<host>(?:[0-9A-Fa-f.]+:){7}[0-9A-Fa-f.]+|[0-9A-Fa-f:.]*::[0-9A-Fa-f:.]*(?:%\w+)?)$/u;
+const bareIpv6 = /^(?<host>(?:[0-9A-Fa-f.]+:){7}[0-9A-Fa-f.]+|(?=.*::)[0-9A-Fa-f:.]+(?:%\w+)?)$/u;
 
 function parseServer(part: string, text: string): ServerAddress {
   const groups = (bracketed.exec(part) ?? plain.exec(part) ?? bareIpv6.exec(part))?.groups;

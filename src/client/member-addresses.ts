@@ -4,7 +4,7 @@
  */
 import type { ServerAddress } from "./connect-string.ts";
 
-const LINE = /^server\.\d+=(?<hosts>[^;]+);(?:(?<client>.+):)?(?<port>\d+)$/gmu;
+const LINE = /^server\.\d+=(?<hosts>[^;\n\r\u2028\u2029]+);(?:(?<client>.+):)?(?<port>\d+)$/gmu;
 const QUORUM_HOST = /^(?:\[(?<v6>[^\]]+)\]|(?<name>[^:]+)):/u;
 const WILDCARD = /^(?:0\.0\.0\.0|::|\[::\]|\*)$/u;
 const LOOPBACK = /^(?:127\.\d+\.\d+\.\d+|::1|localhost)$/u;

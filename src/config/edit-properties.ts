@@ -36,7 +36,7 @@ const markPattern = /^(?:\uFEFF|\u00EF\u00BB\u00BF)/u;
 function editText(whole: string, { file, removed, added }: PropertiesEdit): string {
   const mark = markPattern.exec(whole)?.[0] ?? "";
   const text = whole.slice(mark.length);
-  const lines = text.match(/[^\r\n]*(?:\r\n|\r|\n)|[^\r\n]+$/gu) ?? [];
+  const lines = text.match(/[^\r\n]+(?:\r\n|\r|\n)?|\r\n|\r|\n/gu) ?? [];
   const gone = new Set<number>();
   for (const { key, line } of parseProperties(text, file)) {
     if (!removed.has(findConfigKey(key)?.name ?? "")) continue;
@@ -53,7 +53,7 @@ function editText(whole: string, { file, removed, added }: PropertiesEdit): stri
 }
 
 function endsInOddBackslashes(line: string): boolean {
-  return (/(\\*)[\r\n]*$/u.exec(line)?.[1]?.length ?? 0) % 2 === 1;
+  return (/(?<!\\)(\\+)[\r\n]*$/u.exec(line)?.[1]?.length ?? 0) % 2 === 1;
 }
 
 /** Escapes a value as ASCII, which means the same in every encoding. */

@@ -87,7 +87,7 @@ class Parser {
       this.#sign("=");
       const valueLine = this.#next.line;
       const value = this.#text(`a value of '${key}', in double quotes`);
-      if (/\$\{[^}]*\}/u.test(value)) {
+      if (/\$\{(?:(?!\$\{)[^}])*\}/u.test(value)) {
         const expected = `a value of '${key}' without \${…} (there are no Java system properties)`;
         throw this.#error(valueLine, expected);
       }
@@ -131,18 +131,10 @@ function foundText({ kind, text }: Token): string {
   return kind === "end" ? "the end of the file" : text;
 }
 
-const patterns = {
-  space: /([\s\0]+)/u,
-  comment: /(\/\/[^\r\n]*|\/\*[^]*?\*\/)/u,
-  quoted: /"((?:[^"\\\r\n]|\\[^])*)"/u,
-  word: /([A-Za-z_$*\u00a0-\uffff][\w$*\-.\u00a0-\uffff]*)/u,
-  sign: /([^])/u,
-};
-
+/** White space, a comment, a quoted text, a word, or any other sign. */
 const pattern = new RegExp(
-  Object.values(patterns)
-    .map(({ source }) => source)
-    .join("|"),
+  String.raw`([\s\0]+)|(\/\/[^\r\n]*|\/\*[^]*?\*\/)|"((?:[^"\\\r\n]|\\[^])*)"|` +
+    String.raw`([A-Za-z_$*\u00a0-\uffff][\w$*\-.\u00a0-\uffff]*)|([^])`,
   "gu",
 );
 

@@ -42,6 +42,6 @@ function splitWords(text: string | undefined, origin: string): Word[] {
 }
 
 function parseProperty({ word, origin }: Word): Property {
-  const [, key = "", value = ""] = /^-D([^=]*)=?(.*)$/su.exec(word) ?? [];
+  const [, key = "", value = ""] = /^-D([^=]*)(?:=(.*))?$/su.exec(word) ?? [];
   return { key, value, line: 0, origin };
 }

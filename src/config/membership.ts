@@ -124,7 +124,7 @@ function checkVoters({ file, voterCount, serverCount, standaloneEnabled }: Voter
 }
 
 function myIdFileIn(dataDir: string): string {
-  return `${dataDir.replace(/\/+$/u, "")}/myid`;
+  return `${dataDir.replace(/(?<!\/)\/+$/u, "")}/myid`;
 }
 
 function readMyId(

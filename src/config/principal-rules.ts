@@ -28,13 +28,10 @@ interface Rewrite {
 /** Creates the error for an invalid rule, from a text that follows "expected". */
 type Complain = (expected: string) => Error;
 
-const HEAD = /RULE:\[(?<count>\d+):(?<format>[^\]]*)\]/u;
-const FILTER = /\((?<filter>[^)]*)\)/u;
-const SUBSTITUTION = /s\/(?<from>[^/]*)\/(?<to>[^/]*)\/(?<flags>g?)/u;
-const RULE = new RegExp(
-  `^(?:DEFAULT|${HEAD.source}(?:${FILTER.source})?(?:${SUBSTITUTION.source})?)`,
-  "u",
-);
+const HEAD = String.raw`RULE:\[(?<count>\d+):(?<format>[^\]]*)\]`;
+const FILTER = String.raw`\((?<filter>[^)]*)\)`;
+const SUBSTITUTION = "s/(?<from>[^/]*)/(?<to>[^/]*)/(?<flags>g?)";
+const RULE = new RegExp(`^(?:DEFAULT|${HEAD}(?:${FILTER})?(?:${SUBSTITUTION})?)`, "u");
 
 /** Parses rules, with or without white space between them. */
 export function parsePrincipalRules(text: string, complain: Complain): PrincipalRule[] {

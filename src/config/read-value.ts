@@ -84,7 +84,7 @@ function readNumber(key: ConfigKey, text: string): ReadValue {
  */
 function parseJavaNumber({ kind, isDecimal }: ConfigKey, text: string): number | null {
   if (kind === "number") {
-    return /^[+-]?([0-9]+\.?[0-9]*|\.[0-9]+)(e[+-]?[0-9]+)?[df]?$/iu.test(text)
+    return /^[+-]?([0-9]+(\.[0-9]*)?|\.[0-9]+)(e[+-]?[0-9]+)?[df]?$/iu.test(text)
       ? Number.parseFloat(text)
       : null;
   }

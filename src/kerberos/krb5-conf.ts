@@ -65,7 +65,7 @@ export class Krb5Conf {
     for (const [index, line] of lines.map((text) => text.trim()).entries()) {
       const [, directive, target = ""] = /^(include|includedir)\s+([^=\s].*)$/u.exec(line) ?? [];
       const [, section] = /^\[(.+?)\]/u.exec(line) ?? [];
-      const [, key, value = ""] = /^([^=]+?)\*?\s*=\s*(.*)$/u.exec(line) ?? [];
+      const [key, value = ""] = splitRelation(line);
       if (directive !== undefined) {
         const files = directive === "include" ? [target] : filesIn(target);
         for (const included of files) this.#read(included, depth + 1);
@@ -81,9 +81,15 @@ export class Krb5Conf {
   }
 
   #add(key: string, value: string): void {
-    const plain = /^"(.*)"/u.exec(value)?.[1] ?? value.replace(/\s+[#;].*/u, "");
+    const plain = /^"(.*)"/u.exec(value)?.[1] ?? value.replace(/(?<!\s)\s+[#;].*/u, "");
     if (plain !== "") this.#values.set(key, [...(this.#values.get(key) ?? []), plain]);
   }
+}
+
+/** Splits `name = value`, or returns nothing. A star behind the name is left out. */
+function splitRelation(line: string): [name?: string, value?: string] {
+  const [, name, value = ""] = /^([^=]+)=(.*)$/u.exec(line) ?? [];
+  return name === undefined ? [] : [name.trimEnd().replace(/(?<!^)\*$/u, ""), value.trimStart()];
 }
 
 /** Returns the files of an included folder, without the backups that editors leave. */

@@ -24,7 +24,7 @@ export interface Rule {
  * @param runbookUrl - address of a copy of `docs/runbooks/`, for the annotation `runbook_url`.
  */
 export function buildRules(source: AlertSource, scope: Scope, runbookUrl?: string): Rule[] {
-  const folder = runbookUrl?.replace(/\/+$/u, "");
+  const folder = runbookUrl?.replace(/(?<!\/)\/+$/u, "");
   return ALERTS.filter((alert) => alert.source === source).map((alert) => ({
     alert: alert.name,
     expr: expressionOf(alert, scope),

@@ -3,17 +3,18 @@
  * or in double quotes (RFC 2831 §7.2). Names are unique. The caller decides which names it uses.
  */
 
-const pair = /[\s,]*([^\s=,"]+)\s*=\s*(?:"((?:[^"\\]|\\[^])*)"|([^\s,"]*))\s*(?=,|$)/uy;
+/** A pair with the separators behind it. */
+const pair = /^([^\s=,"]+)\s*=\s*(?:(?:"((?:[^"\\]|\\[^])*)"|([^\s,"]+))\s*)?(?:,[\s,]*|$)/u;
 
 /** Returns the directives of `text` by name, or null when it does not follow the grammar. */
 export function parseDirectives(text: string): ReadonlyMap<string, string> | null {
   const directives = new Map<string, string>();
-  const end = text.length - (/[\s,]*$/u.exec(text)?.[0].length ?? 0);
-  pair.lastIndex = 0;
-  while (pair.lastIndex < end) {
-    const match = pair.exec(text);
+  let rest = text.replace(/^[\s,]+/u, "");
+  while (rest !== "") {
+    const match = pair.exec(rest);
     if (match === null) return null;
-    const [, name = "", quoted, bare = ""] = match;
+    const [whole, name = "", quoted, bare = ""] = match;
+    rest = rest.slice(whole.length);
     if (directives.has(name)) return null;
     directives.set(name, quoted === undefined ? bare : quoted.replaceAll(/\\([^])/gu, "$1"));
   }

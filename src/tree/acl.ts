@@ -16,6 +16,13 @@ export const defaultAclSchemes: ReadonlySet<string> = new Set(["ip", "digest"]);
 /** Bounds the work for an ACL with many `auth` entries, before its size is known. */
 const EXPANDED_ENTRIES_MAX = 100_000;
 
+/** Up to these sizes, a check compares each entry of an ACL with each identity. */
+const PLAIN_PAIRS_MAX = 64;
+const PLAIN_ID_LENGTH_MAX = 256;
+
+/** The permissions by ACL and identities. Neither list is ever changed in place. */
+const grants = new WeakMap<readonly Acl[], WeakMap<readonly Id[], number>>();
+
 /** Schemes whose identities are authenticated, so that `auth` may stand for them. */
 const authenticatedSchemes: ReadonlySet<string> = new Set(["digest", "sasl", "x509", "uri", "jwt"]);
 
@@ -25,10 +32,40 @@ const authenticatedSchemes: ReadonlySet<string> = new Set(["digest", "sasl", "x5
  */
 export function isAllowed(acl: readonly Acl[], perms: number, ids: readonly Id[]): boolean {
   if (acl.length === 0) return true;
+  if (isCostly(acl, ids)) return (grantedPerms(acl, ids) & perms) !== 0 || isSuper(ids);
   for (const entry of acl) {
     if ((entry.perms & perms) !== 0 && matchesAny(entry.id, ids)) return true;
   }
   return isSuper(ids);
+}
+
+function isCostly(acl: readonly Acl[], ids: readonly Id[]): boolean {
+  if (acl.length * ids.length > PLAIN_PAIRS_MAX || acl.length > PLAIN_PAIRS_MAX) return true;
+  for (const { id } of acl) if (id.id.length > PLAIN_ID_LENGTH_MAX) return true;
+  return false;
+}
+
+/**
+ * Returns all permissions that `acl` gives to `ids`, in one pass over each. The result is kept,
+ * because one multi can ask for it many thousand times.
+ */
+function grantedPerms(acl: readonly Acl[], ids: readonly Id[]): number {
+  const known = grants.get(acl)?.get(ids);
+  if (known !== undefined) return known;
+  const keyOf = ({ scheme, id }: Id): string => `${scheme.length},${scheme}${id}`;
+  const exact = new Set(ids.filter(isExact).map(keyOf));
+  const wide = ids.filter((id) => !isExact(id));
+  let perms = 0;
+  for (const entry of acl) {
+    if (matchesAny(entry.id, wide) || exact.has(keyOf(entry.id))) perms |= entry.perms;
+  }
+  grants.set(acl, (grants.get(acl) ?? new WeakMap()).set(ids, perms));
+  return perms;
+}
+
+/** Whether an identity matches only the entries that have its very text. */
+function isExact({ scheme, id }: Id): boolean {
+  return scheme !== "ip" && scheme !== "world" && !(scheme === "sasl" && id === "super");
 }
 
 function isSuper(ids: readonly Id[]): boolean {
@@ -124,6 +161,5 @@ function isPrincipal(id: string): boolean {
 
 /** Whether `id` has the form `user:hash`. Colons at the end do not count, as in Java's `split`. */
 function isDigestId(id: string): boolean {
-  const end = id.length - (/:+$/.exec(id)?.[0].length ?? 0);
-  return end > 0 && id.slice(0, end).split(":").length === 2;
+  return /^[^:]*:[^:]+:*$/.test(id);
 }

@@ -29,31 +29,23 @@ const keywords: ReadonlySet<string> = new Set([
   "UID",
 ]);
 
-const type = /([A-Za-z]+|(?:OID\.)?\d+(?:\.\d+)+)/;
+const typePattern = /^\s*([A-Za-z]+|(?:OID\.)?\d+(?:\.\d+)+)\s*=/u;
 
 /** A value in quotes, in hexadecimal, or with escapes. */
-const value = [
-  /"(?:[^"\\]|\\.)*"/,
-  /#(?:[\dA-Fa-f]{2})+/,
-  /(?!#)(?:[^,+;"<>\\=]|\\(?:[\dA-Fa-f]{2}|.))*/,
-];
-
-const attribute = new RegExp(
-  `\\s*${type.source}\\s*=\\s*(?:${value.map(({ source }) => source).join("|")})\\s*`,
-  "uy",
-);
+const valuePattern =
+  /^\s*(?:"(?:[^"\\]|\\.)*"|#(?:[\dA-Fa-f]{2})+)\s*|^(?!#)(?:[^,+;"<>\\=]|\\.)*/u;
 
 /** Whether `text` is a distinguished name; the empty text is the name without attributes. */
 export function isDistinguishedName(text: string): boolean {
   if (text.trim() === "") return true;
-  attribute.lastIndex = 0;
-  for (;;) {
-    const [, type = ""] = attribute.exec(text) ?? [];
+  for (let rest = text; ; rest = rest.slice(1)) {
+    const [head = "", type = ""] = typePattern.exec(rest) ?? [];
     if (type === "" || (/^[A-Za-z]/.test(type) && !isKnown(type))) return false;
-    const end = attribute.lastIndex;
-    if (end === text.length) return true;
-    if (!",;+".includes(text.charAt(end))) return false;
-    attribute.lastIndex = end + 1;
+    const value = valuePattern.exec(rest.slice(head.length))?.[0];
+    if (value === undefined) return false;
+    rest = rest.slice(head.length + value.length);
+    if (rest === "") return true;
+    if (!",;+".includes(rest.charAt(0))) return false;
   }
 }
 

@@ -36,6 +36,12 @@ describe("isAllowed()", () => {
     const [, list, perms, ids, expected] = each;
     expect(isAllowed(list, perms, ids.map(id))).toBe(expected);
   });
+
+  test.each(cases)("%s, among many identities", (...each) => {
+    const [, list, perms, ids, expected] = each;
+    const others = Array.from({ length: 100 }, (_, index) => `digest:other${index}:h`);
+    expect(isAllowed(list, perms, [...others, ...ids].map(id))).toBe(expected);
+  });
 });
 
 describe("fixAcl()", () => {

@@ -114,7 +114,7 @@ function readKerberos(values: AccessValues): SaslOptions {
     ticketCache: keytab === undefined ? (cache ?? values.variable("KRB5CCNAME")) : undefined,
     principal: values.text("kerberos-principal"),
     configFile: values.text("kerberos-config") ?? values.variable("KRB5_CONFIG"),
-    kdcs: values.text("kerberos-kdc")?.split(/\s*,\s*/u),
+    kdcs: values.text("kerberos-kdc")?.split(/(?:(?<!\s)\s+)?,\s*/u),
     service: values.text("kerberos-service"),
   };
 }

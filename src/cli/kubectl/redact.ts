@@ -43,7 +43,7 @@ export class Redactor {
   #walk(value: unknown, field: string): unknown {
     if (Array.isArray(value)) return value.map((item) => this.#walk(item, field));
     if (field === "zoo.cfg" && typeof value === "string") {
-      return value.replace(/^([^=\n]+)=(.*)$/gmu, (_, key: string, text: string) => {
+      return value.replace(/^([^=\n\r\u2028\u2029]+)=(.*)$/gmu, (_, key: string, text: string) => {
         return `${key}=${this.#setting(key, text)}`;
       });
     }

@@ -100,7 +100,7 @@ export function formatCommandPage(program: Command): string {
 
 function describeShell(): string {
   const rows = describeCommands().flatMap(({ usage, summary, flags }) => [
-    row(code(usage.replace(/ \[-(?!- )[^\]]*\]/gu, "")), "", summary),
+    row(code(usage.replace(/ \[-(?!- )[^[\]]*\]/gu, "")), "", summary),
     ...flags.map(({ name, value = "", text }) => row("", code(`${name} ${value}`.trim()), text)),
   ]);
   return table(["Command", "Flag", "Meaning"], rows);

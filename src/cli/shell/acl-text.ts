@@ -17,7 +17,7 @@ export function parseAcl(text: string, tolerate: (mistake: CommandError) => void
     tolerate(new CommandError("usage", message));
   };
   const acl: Acl[] = [];
-  for (const entry of text.replace(/,+$/u, "").split(",")) {
+  for (const entry of text.replace(/(?<!,),+$/u, "").split(",")) {
     const schemeEnd = entry.indexOf(":");
     const idEnd = entry.lastIndexOf(":");
     if (schemeEnd === idEnd) {

@@ -42,11 +42,15 @@ export function readFilter(flags: ReadonlyMap<string, string>, nowMs: number): T
 function readPattern(text: string): RegExp {
   if (text.includes("/")) throw wrongValue("--name", text, "a name without '/', such as 'lock-*'");
   const plain = text.replaceAll(/[$()+.[\\\]^{|}]/gu, "\\$&");
-  return new RegExp(`^${plain.replaceAll(/\*+/gu, ".*").replaceAll("?", ".")}$`, "su");
+  const [first = "", ...others] = plain.replaceAll("?", ".").split(/\*+/u);
+  const last = others.pop();
+  // A part between two stars takes its first place. The lookahead keeps it from trying later ones.
+  const inner = others.map((part, index) => `(?=(.*?${part}))(?:\\${index + 1})`).join("");
+  return new RegExp(`^${first}${inner}${last === undefined ? "" : `.*${last}`}$`, "su");
 }
 
 function readComparison(flag: string, text: string, read: typeof readAmount): Test<number> {
-  const [, sign = "", amount = ""] = /^([<>]?=?)\s*(.*)$/su.exec(text) ?? [];
+  const [, sign = "", amount = ""] = /^([<>]?=?)\s*(\S.*)?$/su.exec(text) ?? [];
   const limit = read(flag, amount);
   return (value) => {
     if (value === limit) return sign === "" || sign.endsWith("=");

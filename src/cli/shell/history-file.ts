@@ -16,7 +16,7 @@ const privateLines: readonly RegExp[] = [
   // The scheme also gives away a misspelt `addauth`, and the password's hash in an ACL.
   /\baddauth\b|\bdigest[\s:]|\bauth:[^\s:]+:/iu,
   // A JSON Web Token, and a password in a URL.
-  /\beyJ[\w-]+\.|:\/\/[^\s/]+:[^\s/]+@/u,
+  /(?<![\w-])(?=[\w-]+\.)[\w-]*?\beyJ[\w-]|:\/\/[^\s/][^\s/:]*:[^\s/]+@/u,
   /^(?:create|set)\s.*(?:passw|pwd|secret|token|credential|(?:api|private).?key)/iu,
 ];
 

@@ -5,7 +5,8 @@
  * A quote that begins a word and is not closed is left out.
  */
 
-const wordPattern = /[ \t\n\v\f\r]*([^"'][^ \t\n\v\f\r]*|"[^"]*"|'[^']*')[ \t\n\v\f\r]*/gu;
+/** The range from `\t` to `\r` and the space are Java's white space. */
+const wordPattern = /(?:(?<![ \t-\r])[ \t-\r]+)?([^"'][^ \t-\r]*|"[^"]*"|'[^']*')[ \t-\r]*/gu;
 
 /**
  * Matches quotes around text that Java's `.` matches. zkCli keeps the quotes around any other text.
@@ -25,7 +26,7 @@ export function splitLine(line: string): string[] {
  * also with spaces in it.
  */
 export function splitTypedLine(line: string): string[] {
-  const [, start = "", data = ""] = /^(\s*(?:create|set)\s.*?)\s([{[].*)$/u.exec(line) ?? [];
+  const [, start = "", data = ""] = /^(\s*(?:create|set)\s.*?)\s([{[][^]*)$/u.exec(line) ?? [];
   try {
     JSON.parse(data);
     return [...splitLine(start), data.trimEnd()];

@@ -57,7 +57,7 @@ function describeKey(row: ConfigKey): Pick<Setting, "doc" | "default" | "unit" |
   const { support = "used", reason = "", live, unit = null } = row;
   const preset = row.default === "" ? null : row.default;
   // The table is also the source of the manual, whose links lead nowhere here.
-  const doc = row.doc.replace(/\[([^\]]+)\]\([^)]+\)|\*\*/gu, "$1");
+  const doc = row.doc.replace(/\[([^[\]]+)\]\([^()]+\)|\*\*/gu, "$1");
   if (support === "used") {
     return { doc, default: preset, unit, takes: live ? "reload" : "restart" };
   }

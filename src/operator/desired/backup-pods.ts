@@ -131,7 +131,7 @@ export function locationOf({ s3 }: StoreSpec): string {
       value === undefined ? [] : [`${name}=${encodeURIComponent(String(value))}`],
     )
     .join("&");
-  const folder = prefix === "" ? "" : `/${prefix.replaceAll(/^\/+|\/+$/gu, "")}`;
+  const folder = prefix === "" ? "" : `/${prefix.replaceAll(/^\/+|(?<!\/)\/+$/gu, "")}`;
   return `s3://${bucket}${folder}${parameters === "" ? "" : `?${parameters}`}`;
 }
 

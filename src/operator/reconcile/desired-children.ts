@@ -148,14 +148,14 @@ export function isFoundingMap(configMap: KubeObject | undefined): boolean {
 export function imageOf({ spec }: Ensemble, defaultImage: string): string {
   const { repository, digest } = spec.image;
   if (repository === undefined && spec.version === undefined) return defaultImage;
-  const name = repository ?? defaultImage.replace(/(:[^/:@]+)?(@.*)?$/u, "");
+  const name = repository ?? defaultImage.replace(/(?::[^/:@]+)?(?:@[^]*|$)/u, "");
   const tag = spec.version ?? (tagOf(defaultImage) || "latest");
   return `${name}:${tag}${digest === undefined ? "" : `@${digest}`}`;
 }
 
 /** Returns the tag of an image reference; empty if it has none. */
 export function tagOf(image: string): string {
-  return /:([^/:@]+)(@.*)?$/u.exec(image)?.[1] ?? "";
+  return /:([^/:@]+)(?:@|$)/u.exec(image)?.[1] ?? "";
 }
 
 /** Returns the members' roles by id; empty if the members are unknown. */

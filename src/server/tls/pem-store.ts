@@ -9,9 +9,9 @@ import { NoStoreError } from "./store-content.ts";
 import type { StoreContent } from "./store-content.ts";
 
 /** A header before the base64 of a key that is encrypted in OpenSSL's older form. */
-const header = /[A-Za-z-]+:\s*\S+/gu;
+const header = /(?<![A-Za-z-])[A-Za-z-]+:\s*\S+/gu;
 
-const section = /-----BEGIN ([A-Z0-9 ]+)-----([^]*?)-----END \1-----/gu;
+const section = /-----BEGIN ([A-Z0-9 ]+)-----((?:(?!-----BEGIN )[^])*?)-----END \1-----/gu;
 
 /**
  * @throws NoStoreError when the file has no section, or an incomplete one.

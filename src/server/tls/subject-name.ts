@@ -56,7 +56,9 @@ function formatAttribute(attribute: Node): string {
 /** Escapes characters that have a meaning in names, and white space at both ends. */
 function escape(text: string): string {
   const escaped = text.replaceAll(/[,=+<>#;"\\]/gu, "\\$&").replaceAll("\0", "\\00");
-  return escaped.replaceAll(/^[ \r]+|[ \r]+$/gu, (spaces) => spaces.replaceAll(/./gsu, "\\$&"));
+  return escaped.replaceAll(/^[ \r]+|(?<![ \r])[ \r]+$/gu, (spaces) =>
+    spaces.replaceAll(/./gsu, "\\$&"),
+  );
 }
 
 function children(node: Node | undefined): readonly Node[] {

@@ -74,7 +74,7 @@ export function modeOf(name: unknown): Mode | null {
 
 /** Returns the values of `mntr` by their names, without the prefix `zk_`. */
 export function parseMntr(text: string): ReadonlyMap<string, string> {
-  const lines = text.matchAll(/^zk_([^\t\n]+)\t(.*)$/gmu);
+  const lines = text.matchAll(/^zk_([^\t\n\r\u2028\u2029]+)\t(.*)$/gmu);
   return new Map(Array.from(lines, ([, name = "", value = ""]) => [name, value.trim()]));
 }
 
@@ -87,7 +87,7 @@ export interface ServerSettings {
 
 export function parseConf(text: string): ServerSettings {
   const [own = "", membership = ""] = text.split(/^membership: *$/mu);
-  const lines = own.matchAll(/^([^=\n]+)=(.*)$/gmu);
+  const lines = own.matchAll(/^([^=\n\r\u2028\u2029]+)=(.*)$/gmu);
   return {
     settings: new Map(Array.from(lines, ([, key = "", value = ""]) => [key, value])),
     config: parseMembership(membership),
@@ -121,16 +121,24 @@ export interface Connection {
 
 /** Leaves out connections without a session. */
 export function parseCons(text: string): Connection[] {
-  return Array.from(text.matchAll(/^ \S*?\/(\S+)\[\w+\]\((.*)\)$/gmu)).flatMap((match) => {
-    const [, address = "", list = ""] = match;
-    const fields = new URLSearchParams(list.replaceAll(",", "&"));
-    const session = fields.get("sid") ?? "";
-    if (!/^0x[0-9a-f]{1,16}$/u.test(session)) return [];
-    const count = (name: string): number => numberOf(fields.get(name)) ?? 0;
-    const counts = { received: count("recved"), sent: count("sent"), queued: count("queued") };
-    const lastOperation = fields.get("lop") ?? "NA";
-    return { address, session: BigInt(session), timeoutMs: count("to"), lastOperation, ...counts };
-  });
+  return Array.from(text.matchAll(/^ (?=.*\)$)[^\s/]*\/(\S+)\[\w+\]\((.*)\)$/gmu)).flatMap(
+    (match) => {
+      const [, address = "", list = ""] = match;
+      const fields = new URLSearchParams(list.replaceAll(",", "&"));
+      const session = fields.get("sid") ?? "";
+      if (!/^0x[0-9a-f]{1,16}$/u.test(session)) return [];
+      const count = (name: string): number => numberOf(fields.get(name)) ?? 0;
+      const counts = { received: count("recved"), sent: count("sent"), queued: count("queued") };
+      const lastOperation = fields.get("lop") ?? "NA";
+      return {
+        address,
+        session: BigInt(session),
+        timeoutMs: count("to"),
+        lastOperation,
+        ...counts,
+      };
+    },
+  );
 }
 
 /** Returns null for a missing value, and for one such as `NaN`. */

@@ -77,7 +77,7 @@ export function askClock(questions: Questions, { clock }: GatherOptions) {
 }
 
 function clientsOfText(text: string): Client[] {
-  const starts = text.matchAll(/\bsid=(0x[0-9a-f]+),[^\n]*?\best=(\d+)/gu);
+  const starts = text.matchAll(/\bsid=(0x[0-9a-f]+),(?:(?!\bsid=)[^\n])*?\best=(\d+)/gu);
   const since = new Map(Array.from(starts, ([, session, ms]) => [session, Number(ms)]));
   return parseCons(text).map(({ address, session: id }) => {
     const session = formatId(id);

@@ -30,7 +30,7 @@ export function ExportButton({ path, when, blockedBy }: Props): JSX.Element {
       else setStep(line);
     });
     if (last === undefined || !("done" in last)) return;
-    const name = path.replace(/[^\w.-]+/gu, "-").replace(/^[.-]+|-+$/gu, "");
+    const name = path.replace(/[^\w.-]+/gu, "-").replace(/^[.-]+|(?<!-)-+$/gu, "");
     save(
       new Blob(pieces, { type: "application/x-ndjson" }),
       `${name.slice(-100) || "nodes"}.jsonl`,

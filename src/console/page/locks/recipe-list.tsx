@@ -18,7 +18,7 @@ export function RecipeList({ path }: { readonly path: string }): JSX.Element {
   const isPath = filter.startsWith("/");
   const narrow = (event: Event): void => {
     event.preventDefault();
-    if (isPath) navigate(hrefOf("locks", filter.replace(/(?<=.)\/+$/u, "")));
+    if (isPath) navigate(hrefOf("locks", filter.replace(/(?<=^\/|[^/])\/+$/u, "")));
   };
   return (
     <section class="card stack" aria-label="Recipes">
