@@ -240,6 +240,10 @@ function readRequestLimits(values: ConfigValues): ServerConfig["requestLimits"] 
     // 0 also turns the limit off.
     largeRequestThresholdBytes: values.integer("largeRequestThreshold") || -1,
     largeRequestBytesMax: values.integer("largeRequestMaxBytes"),
+    replyBytesMax: Math.max(
+      values.integer("ensemble.replyMaxInBytes"),
+      Math.min(2 * values.integer("jute.maxbuffer"), 2 ** 30),
+    ),
   };
 }
 

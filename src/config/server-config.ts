@@ -44,6 +44,8 @@ export interface RequestLimitSettings {
   readonly largeRequestThresholdBytes: number;
   /** Most bytes of large requests that may be outstanding together. @default 104857600 */
   readonly largeRequestBytesMax: number;
+  /** Most bytes of a reply that is built in one piece. @default 67108864 */
+  readonly replyBytesMax: number;
 }
 
 /** The configuration of one server process. */

@@ -15,6 +15,8 @@ import { Accounts } from "./accounts/index.ts";
 import { ClientAuthenticator } from "./auth/index.ts";
 import type { ClientConnection, ClientGate } from "./clients/client-connection.ts";
 import { ClientPorts } from "./clients/client-ports.ts";
+import { warnOfLongOutput } from "./clients/client-warnings.ts";
+import type { LongOutput } from "./clients/connection-gate.ts";
 import type { WordOutcome } from "./clients/framed-socket.ts";
 import { RateLimitedLog, RequestLimits } from "./limits/index.ts";
 import { ServerMetrics } from "./metrics/index.ts";
@@ -170,8 +172,10 @@ export class TreeServer implements ClientGate {
     this.accounts.keep();
   }
 
-  replyTooLong(): void {
-    // The client reports it, and nothing here can change it.
+  outputTooLong(connection: ClientConnection, output: LongOutput): void {
+    // The client reports a long reply that it got, and nothing here can change it.
+    if (typeof output !== "string") return;
+    warnOfLongOutput(this.#complaints, connection, output, this.#config.juteMaxBufferBytes);
   }
 
   touch(): void {

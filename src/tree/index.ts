@@ -18,6 +18,7 @@ export { Preparer } from "./prepare.ts";
 export type { PrepareOptions, PreparedTxn, ReconfigGate } from "./prepare-request.ts";
 export { ReadService, isReadOp, isWriteOp } from "./reads.ts";
 export type { ReadContext } from "./reads.ts";
+export { ReplyLimitError } from "./reply-room.ts";
 export { SessionTracker } from "./session-tracker.ts";
 export type { SessionOwner } from "./session-tracker.ts";
 export { StoredAcls } from "./stored-acls.ts";

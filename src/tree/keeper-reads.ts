@@ -7,14 +7,19 @@ import { ErrorCode, KeeperOpCode, ListType, Perms, baseName } from "../wire/inde
 import type { JuteReader, JuteWriter } from "../wire/index.ts";
 import { OPEN_ACL_INDEX } from "./acl-table.ts";
 import type { DataTree } from "./data-tree.ts";
+import { stringBytes } from "./ephemeral-index.ts";
 import { NodeKind } from "./node-kind.ts";
 import { NodeTable } from "./node-table.ts";
+import type { ReplyRoom } from "./reply-room.ts";
 import { writeNodeStat } from "./znode.ts";
 import type { ZNode } from "./znode.ts";
 
 /** ClickHouse's numbers of the supported features; 5, watches in multiRead, is not supported. */
 const features: readonly number[] = [0, 1, 2, 3, 4, 6, 7, 8, 9, 10];
 const FEATURE_COUNT = 11;
+
+const STAT_BYTES = 68;
+const LENGTH_BYTES = 4;
 
 /** Version for clients that do not know feature flags: filtered lists and multiRead. */
 const API_VERSION = "2";
@@ -37,6 +42,9 @@ export function keeperNodes(): NodeTable {
 /** The parts of the server that the reads use. */
 export interface KeeperReading {
   readonly tree: DataTree;
+  readonly room: ReplyRoom;
+  /** Told how many nodes the read looks at. */
+  searched(nodeCount: number): void;
   mayRead(node: ZNode, perms: number): boolean;
   /** Sets a watch on the children of an existing node; false if the client has too many. */
   watchChildren(path: string): boolean;
@@ -59,16 +67,21 @@ export function serveKeeperRead(
   const node = reading.tree.getNode(path);
   if (node === undefined) return ErrorCode.noNode;
   if (!reading.mayRead(node, Perms.read)) return ErrorCode.noAuth;
-  const { children } = node;
+  const children = searchChildren(node, reading);
   // Details about the children are only for clients that may read all of them.
   const isRevealing = withStats || withData || listType !== ListType.all;
   if (isRevealing && !children.every((child) => reading.mayRead(child, Perms.read))) {
     return ErrorCode.noAuth;
   }
-  if (watch && !reading.watchChildren(path)) return ErrorCode.quotaExceeded;
   const listed = children.filter((child) => isListed(child, listType));
+  const names = listed.map((child) => baseName(child.path));
+  let bytes = withStats ? listed.length * STAT_BYTES : 0;
+  for (const name of names) bytes += stringBytes(name);
+  if (withData) for (const child of listed) bytes += LENGTH_BYTES + child.dataLength;
+  reading.room.need(bytes);
+  if (watch && !reading.watchChildren(path)) return ErrorCode.quotaExceeded;
   writer.writeInt(listed.length);
-  for (const child of listed) writer.writeString(baseName(child.path));
+  for (const name of names) writer.writeString(name);
   writeNodeStat(writer, node);
   if (!isDetailed) return ErrorCode.ok;
   writer.writeInt(withStats ? listed.length : 0);
@@ -87,18 +100,29 @@ function listRecursive(reader: JuteReader, writer: JuteWriter, reading: KeeperRe
   if (start === undefined) return ErrorCode.noNode;
   if (!reading.mayRead(start, Perms.read)) return ErrorCode.noAuth;
   const found = [root];
+  let bytes = 0;
   for (let at = 0; at < found.length && found.length <= pathsMax; at++) {
     const path = found[at]!;
     const node = tree.getNode(path);
     if (node === undefined) continue;
-    for (const child of node.children) {
+    for (const child of searchChildren(node, reading)) {
       if (found.length > pathsMax) break;
-      if (reading.mayRead(child, Perms.read)) found.push(child.path);
+      if (!reading.mayRead(child, Perms.read)) continue;
+      const childPath = child.path;
+      bytes += stringBytes(childPath);
+      reading.room.need(bytes);
+      found.push(childPath);
     }
   }
   writer.writeInt(found.length - 1);
   for (let at = 1; at < found.length; at++) writer.writeString(found[at]!);
   return ErrorCode.ok;
+}
+
+function searchChildren(node: ZNode, reading: KeeperReading): ZNode[] {
+  reading.room.search(node.childCount);
+  reading.searched(node.childCount);
+  return node.children;
 }
 
 function isListed(child: ZNode, listType: number): boolean {

@@ -45,9 +45,14 @@ export class Listings {
     this.#memory = memory;
   }
 
+  /** Returns the length of what `write` appends. */
+  bytesOf(parent: number): number {
+    return this.#memory.getFamily(parent, Family.nameBytes);
+  }
+
   /** True if `write` would hold up other clients. */
   isLong(parent: number): boolean {
-    return this.#memory.getFamily(parent, Family.nameBytes) > LONG_BYTES;
+    return this.bytesOf(parent) > LONG_BYTES;
   }
 
   /** Appends the names as string fields, in order of creation. */
@@ -86,7 +91,7 @@ export class Listings {
       }
       return names.takeCopy();
     };
-    return { bytes: memory.getFamily(parent, Family.nameBytes) + ending.length, next, cancel };
+    return { bytes: this.bytesOf(parent) + ending.length, next, cancel };
   }
 
   /** Must be called when a node gets a child. */

@@ -22,6 +22,7 @@ import { keeperNodes, serveKeeperRead } from "./keeper-reads.ts";
 import type { ReplyRest } from "./listings.ts";
 import type { NodeTable } from "./node-table.ts";
 import { PathKey } from "./path-key.ts";
+import { ReplyForecast, ReplyRoom } from "./reply-room.ts";
 import { WatchMode, WatcherType } from "./watches.ts";
 import type { WatchTable, Watcher } from "./watches.ts";
 import { writeNodeStat } from "./znode.ts";
@@ -38,6 +39,10 @@ export interface ReadContext {
    * here, and the caller must take it.
    */
   replyRest?: ReplyRest | null;
+  /** Most bytes of a reply that is made of many nodes. @default no limit */
+  readonly replyBytesMax?: number;
+  /** Told how many nodes a read has looked at, if its reply may not show that work. */
+  searched?(nodeCount: number): void;
 }
 
 /** Settings of a `ReadService`. */
@@ -49,7 +54,11 @@ export interface ReadOptions {
 }
 
 /** The client's identities, and its watcher; null if the read must not set watches. */
-type Reading = Pick<ReadContext, "authInfo" | "replyRest"> & { readonly watcher: Watcher | null };
+interface Reading extends Omit<ReadContext, "sessionId" | "watcher"> {
+  readonly watcher: Watcher | null;
+  /** The room of the multiRead that the read is a part of. */
+  readonly room?: ReplyRoom;
+}
 
 /** Zxid of events that replace those that a client missed. */
 const MISSED_ZXID = -1n;
@@ -99,6 +108,7 @@ export function isWriteOp(type: number, clickHouse = false): boolean {
 
 /** Serves reads from one server's tree and sets watches in its table. */
 export class ReadService {
+  readonly forecast: ReplyForecast;
   readonly #tree: DataTree;
   readonly #watches: WatchTable;
   readonly #skipAcl: boolean;
@@ -110,6 +120,7 @@ export class ReadService {
   readonly #path = new PathKey();
 
   constructor(tree: DataTree, watches: WatchTable, options: ReadOptions) {
+    this.forecast = new ReplyForecast(tree);
     this.#tree = tree;
     this.#watches = watches;
     this.#skipAcl = options.skipAcl;
@@ -121,6 +132,7 @@ export class ReadService {
    * nothing has been appended. `type` must be a read operation.
    *
    * @throws WireError if the body cannot be decoded; nothing has been appended then either.
+   * @throws ReplyLimitError if the reply is too long; the caller must drop what was appended.
    */
   serve(type: number, reader: JuteReader, writer: JuteWriter, context: ReadContext): number {
     switch (type) {
@@ -240,6 +252,7 @@ export class ReadService {
       return ErrorCode.quotaExceeded;
     writer.writeInt(node.childCount);
     const { listings } = node.table;
+    context.room?.need(listings.bytesOf(node.row));
     if (context.replyRest === null && listings.isLong(node.row)) {
       const ending = new JuteWriter();
       if (withStat) writeNodeStat(ending, node);
@@ -275,7 +288,9 @@ export class ReadService {
    */
   #multiRead(reader: JuteReader, writer: JuteWriter, context: ReadContext): number {
     const start = writer.length;
-    const unwatched = { authInfo: context.authInfo, watcher: null };
+    const room = new ReplyRoom(writer, context.replyBytesMax);
+    const searched = (nodeCount: number): void => context.searched?.(nodeCount);
+    const unwatched = { authInfo: context.authInfo, watcher: null, room, searched };
     const isKeepers = this.#keeperClients.has(context.watcher);
     try {
       for (;;) {
@@ -285,6 +300,7 @@ export class ReadService {
         if (isDone) break;
         const at = writer.length;
         const err = this.#multiReadOp(type, reader, writer, unwatched);
+        room.need(0);
         if (err === ErrorCode.ok) continue;
         writer.rewind(at);
         // ClickHouse clients cannot read ZooKeeper's error format, and ZooKeeper clients not
@@ -323,8 +339,11 @@ export class ReadService {
   }
 
   #keeperRead(type: number, reader: JuteReader, writer: JuteWriter, context: Reading): number {
+    const { room = new ReplyRoom(writer, context.replyBytesMax) } = context;
     return serveKeeperRead(type, reader, writer, {
       tree: this.#tree,
+      room,
+      searched: (nodeCount) => context.searched?.(nodeCount),
       mayRead: (node, perms) => this.#mayRead(node, perms, context.authInfo),
       watchChildren: (path) => this.#watch(path, WatcherType.children, context),
     });
@@ -335,6 +354,7 @@ export class ReadService {
     const prefix = reader.readString() ?? "";
     const trimmed = prefix.trim();
     const all = this.#tree.ephemeralsOf(context.sessionId);
+    context.searched?.(all.length);
     const isAll = trimmed === "" || trimmed === "/";
     const paths = isAll ? all : all.filter((path) => path.startsWith(prefix));
     writer.writeInt(paths.length);
@@ -347,7 +367,9 @@ export class ReadService {
     const node = this.#tree.getNode(path);
     if (node === undefined) return ErrorCode.noNode;
     if (!this.#mayRead(node, Perms.read, context.authInfo)) return ErrorCode.noAuth;
-    writer.writeInt(this.#tree.descendantCount(path));
+    const count = this.#tree.descendantCount(path);
+    context.searched?.(count);
+    writer.writeInt(count);
     return ErrorCode.ok;
   }
 

@@ -164,6 +164,13 @@ export class JuteWriter {
     this.#length = position;
   }
 
+  /** Gives up the memory that a long message has left behind after a `rewind`. */
+  shrink(): void {
+    if (this.#capacity <= Math.max(2 * this.#length, EXPECTED_BYTES_MAX)) return;
+    this.#capacity = 0;
+    this.#enlarge(this.#length);
+  }
+
   /** Returns a view of the bytes written since the last `take`; valid until the next write. */
   peek(): Buffer {
     return this.#buffer.subarray(0, this.#length);

@@ -83,6 +83,15 @@ export const CLIENT_KEYS: readonly ConfigKey[] = [
     doc: "Total length of the paths of one session's ephemeral nodes, plus 4 for each.",
   },
   {
+    name: "ensemble.replyMaxInBytes",
+    kind: "integer",
+    default: "67108864",
+    unit: "bytes",
+    min: 1,
+    max: 2 ** 30,
+    doc: "The longest reply to a multiRead. Twice jute.maxbuffer applies if that is more.",
+  },
+  {
     name: "jute.maxbuffer",
     from: "jvm",
     kind: "integer",

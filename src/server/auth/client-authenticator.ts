@@ -121,6 +121,7 @@ export class Identity {
   readonly #authenticator: ClientAuthenticator;
   readonly #remoteAddress: string;
   #ids: readonly Id[];
+  #bytes: number;
   #isAdmitted: boolean;
   /** Undefined before the first SASL request. */
   #sasl: SaslAcceptor | null | undefined;
@@ -131,12 +132,18 @@ export class Identity {
     this.#authenticator = authenticator;
     this.#remoteAddress = remoteAddress;
     this.#ids = ids;
+    this.#bytes = bytesOf(ids);
     this.#isAdmitted = authenticator.admits(ids);
   }
 
   /** Never changed in place, so that pending requests keep the identities that they came with. */
   get ids(): readonly Id[] {
     return this.#ids;
+  }
+
+  /** The length of `ids` on the wire. */
+  get bytes(): number {
+    return this.#bytes;
   }
 
   /** Whether requests other than `auth` and `sasl` are served. */
@@ -219,11 +226,17 @@ export class Identity {
     const isNew = (id: Id): boolean =>
       !this.#ids.some((known) => known.scheme === id.scheme && known.id === id.id);
     const all = [...this.#ids, ...ids.filter(isNew)];
-    if (all.reduce((sum, id) => sum + idBytes(id), 0) > IDS_BYTES_MAX) return false;
+    const bytes = bytesOf(all);
+    if (bytes > IDS_BYTES_MAX) return false;
+    this.#bytes = bytes;
     this.#ids = all;
     this.#isAdmitted = this.#authenticator.admits(all);
     return true;
   }
+}
+
+function bytesOf(ids: readonly Id[]): number {
+  return ids.reduce((sum, id) => sum + idBytes(id), 0);
 }
 
 function tooMany(scheme: string): AuthReply {

@@ -23,13 +23,15 @@ import {
 } from "../../wire/index.ts";
 import type { Acl, EventType, Id, TxnHeader } from "../../wire/index.ts";
 import { Meter } from "../accounts/index.ts";
-import type { AuthReply, Identity } from "../auth/index.ts";
+import type { Identity } from "../auth/index.ts";
 import type { AcceptedClient, ConnectionGate } from "./connection-gate.ts";
 import { RequestWait } from "../limits/index.ts";
 import type { LimitedConnection } from "../limits/index.ts";
 import { FramedSocket, HoldReason } from "./framed-socket.ts";
 import type { FrameReceiver, WordOutcome } from "./framed-socket.ts";
+import { answerLogin } from "./login-reply.ts";
 import { PendingRequests } from "./pending-requests.ts";
+import { writeReadReply } from "./read-reply.ts";
 import { ReplyWriter } from "./reply-writer.ts";
 import { RequestCount } from "./request-count.ts";
 import type { ClientSocket } from "../net/client-socket.ts";
@@ -39,8 +41,9 @@ import { writeWelcome } from "./welcome.ts";
 import { replyError, writeTxnReply } from "./txn-reply.ts";
 
 const noBody = Buffer.alloc(0);
+/** After a read that has looked at more nodes, the next request waits for the next turn. */
+const SHORT_SEARCH_NODES = 1000;
 const NO_LOGIN = { reason: "a request came without a required login" };
-const OTHER_ENSEMBLE = { scheme: "ensemble", reason: "the client looks for another ensemble" };
 
 /** The server, as its client connections see it. */
 export type ClientGate = ConnectionGate<ClientConnection>;
@@ -111,7 +114,7 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
     this.identity = gate.authenticator.begin(this.remoteAddress, client.subject, client.uris);
     this.count = new RequestCount(gate);
     this.meter = new Meter(gate.accounts, this);
-    this.frames = new FramedSocket(socket, this, frameBytesMax);
+    this.frames = new FramedSocket(socket, this, frameBytesMax, gate.limits.output);
     this.#pending = new PendingRequests(this, gate);
     this.#replies = new ReplyWriter(this.frames.out, gate, this.activity, this.meter);
   }
@@ -136,6 +139,15 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
 
   get pendingCount(): number {
     return this.#pending.length;
+  }
+
+  get replyBytesMax(): number {
+    const { isFull, replyBytesMax } = this.#gate.limits.output;
+    return isFull ? Math.min(this.#frameBytesMax, replyBytesMax) : replyBytesMax;
+  }
+
+  searched(nodeCount: number): void {
+    if (nodeCount > SHORT_SEARCH_NODES) this.frames.rest();
   }
 
   /** Answers the ConnectRequest; a timeout of 0 means that the session is gone. */
@@ -191,6 +203,11 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
   process(type: EventType, path: string, zxid: bigint, acl: readonly Acl[]): void {
     if (this.#stage !== "open") return;
     if (acl.length > 0 && !this.#gate.mayRead(acl, this.authInfo)) return;
+    if (this.frames.isOverfull) {
+      this.#gate.outputTooLong(this, "events");
+      this.destroy();
+      return;
+    }
     this.#gate.traffic.event(this, path, this.#replies.notify(type, path, zxid));
     this.markDirty();
   }
@@ -278,7 +295,9 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
     this.count.received(bytes);
     this.#gate.touch(this);
     if (type === OpCode.auth || type === OpCode.sasl) {
-      this.frames.after(this.identity.answer(type, reader), (one) => this.#answerLogin(xid, one));
+      this.frames.after(this.identity.answer(type, reader), (answer) => {
+        answerLogin(this.#gate, this, this.#replies, { xid, answer });
+      });
     } else if (!this.identity.isAdmitted) {
       this.#reply(xid, 0n, this.identity.refusalError);
       this.end();
@@ -294,8 +313,9 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
     } else if (this.isReadOnly && (this.#isReplicated(type) || type === OpCode.sync)) {
       this.#reply(xid, this.#gate.lastZxid, ErrorCode.notReadOnly);
     } else if (this.#isReplicated(type)) {
-      this.#pending.add({ xid, type, body: null, bytes, err: ErrorCode.ok });
-      this.#gate.submit(this, { xid, type, body: reader.readRest() });
+      const body = reader.readRest();
+      this.#pending.add({ xid, type, body: null, bytes, err: ErrorCode.ok }, body);
+      this.#gate.submit(this, { xid, type, body });
     } else if (type === OpCode.sync) {
       this.#pending.add({ xid, type, body: null, bytes, err: ErrorCode.ok });
       this.#gate.sync(this, readPathRequest(reader));
@@ -342,13 +362,7 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
     const frame = this.#replies.begin(xid, this.#gate.lastZxid, ErrorCode.ok);
     const body = out.length;
     const start = reader.offset;
-    let err: number;
-    try {
-      err = this.#gate.reads.serve(type, reader, out, this);
-    } catch (error) {
-      if (!(error instanceof WireError)) throw error;
-      err = ErrorCode.marshallingError;
-    }
+    const err = writeReadReply(this.#gate, this, type, reader);
     if (err !== ErrorCode.ok) this.#replies.fail(body, err);
     const bytes = this.#endReply(frame);
     if (this.#gate.traffic.picksRead(bytes)) {
@@ -358,23 +372,8 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
     if (bytes > this.#frameBytesMax) {
       reader.rewind(start);
       const path = type === OpCode.multiRead ? "" : (reader.readString() ?? "");
-      this.#gate.replyTooLong(this, { type, path, bytes });
+      this.#gate.outputTooLong(this, { type, path, bytes });
     }
-  }
-
-  #answerLogin(xid: number, answer: AuthReply | null): void {
-    if (answer?.isLast !== false) this.#gate.metrics.authFailures += 1;
-    const refusal = answer === null ? OTHER_ENSEMBLE : answer.refusal;
-    if (refusal !== undefined) this.#gate.audit?.loginRefused("client", this, refusal);
-    if (answer === null) {
-      this.destroy();
-      return;
-    }
-    const frame = this.#replies.begin(xid, 0n, answer.err);
-    if (answer.token !== undefined) this.#replies.out.writeBuffer(answer.token);
-    this.markDirty();
-    this.#replies.end(frame);
-    if (answer.isLast) this.end();
   }
 
   /** Answers the requests that have waited for an earlier one. */

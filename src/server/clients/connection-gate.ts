@@ -56,13 +56,22 @@ export interface ConnectionGate<Connection> {
   hasOutput(connection: Connection): void;
   /** Reports input that cannot be read; the connection is being closed. */
   refused(connection: Connection, error: WireError): void;
-  /** Reports a reply that is too long for clients with the same limit as the server. */
-  replyTooLong(connection: Connection, reply: LongReply): void;
+  /** Reports output that is too long for clients, or for the server. */
+  outputTooLong(connection: Connection, output: LongOutput): void;
   closed(connection: Connection): void;
 }
 
+/**
+ * `reply`: a read failed, because its reply is too long. `backlog`: a read failed, because too much
+ * output is unread. `events`: the connection is closed for that reason, as an event cannot fail.
+ */
+export type OutputRefusal = "reply" | "backlog" | "events";
+
+/** A long reply that was sent, or output that was refused. */
+export type LongOutput = LongReply | OutputRefusal;
+
 /** A reply above `jute.maxbuffer`; most clients close the connection when they get one. */
-export interface LongReply {
+interface LongReply {
   readonly type: number;
   /** The path in the request; empty when the request was about several nodes. */
   readonly path: string;

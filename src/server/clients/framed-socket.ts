@@ -8,6 +8,8 @@
 import { Fifo } from "../../base/index.ts";
 import type { ReplyRest } from "../../tree/index.ts";
 import { FrameDecoder, JuteWriter, WireError } from "../../wire/index.ts";
+import { BACKLOG_BYTES_MAX, BACKLOG_BYTES_MIN } from "../limits/index.ts";
+import type { OutputLimits } from "../limits/index.ts";
 import { LongReplies } from "./long-replies.ts";
 import type { ClientSocket } from "../net/client-socket.ts";
 
@@ -61,9 +63,6 @@ export interface FrameReceiver {
   socketClosed(): void;
 }
 
-/** Bytes not yet taken by the client above which no more requests are answered. */
-const OUTPUT_BYTES_MAX = 16 * 1024 * 1024;
-
 export class FramedSocket {
   readonly socket: ClientSocket;
   /** Output for the next flush; at the end of the turn it holds whole frames only. */
@@ -79,8 +78,21 @@ export class FramedSocket {
   #isPaused = false;
   #isEnded = false;
   #long: LongReplies | undefined;
+  /** What the requests that wait for an answer will grow into, in bytes. */
+  expectedBytes = 0;
+  #isResting = false;
+  #isClosed = false;
+  readonly #limits: OutputLimits;
+  /** This socket's parts of the sums in `#limits`. */
+  readonly #counted = { heldBytes: 0, owedBytes: 0 };
 
-  constructor(socket: ClientSocket, receiver: FrameReceiver, frameBytesMax: number) {
+  constructor(
+    socket: ClientSocket,
+    receiver: FrameReceiver,
+    frameBytesMax: number,
+    limits: OutputLimits,
+  ) {
+    this.#limits = limits;
     this.socket = socket;
     this.#receiver = receiver;
     this.#decoder = new FrameDecoder(frameBytesMax, (length) => {
@@ -94,7 +106,8 @@ export class FramedSocket {
     });
     socket.on("error", () => undefined);
     socket.on("close", () => {
-      this.#isEnded = true;
+      this.#isEnded = this.#isClosed = true;
+      this.#count();
       receiver.socketClosed();
     });
   }
@@ -134,6 +147,18 @@ export class FramedSocket {
     return (this.#holds & reason) !== 0;
   }
 
+  /** Delivers no more frames before the next flush, so that other clients have their turn. */
+  rest(): void {
+    this.#isResting = true;
+  }
+
+  /** Whether the client has left so much unread that no read or event may add to it. */
+  get isOverfull(): boolean {
+    const heldBytes = this.#count();
+    if (heldBytes > this.#limits.connectionBytesMax) return true;
+    return heldBytes > 2 * BACKLOG_BYTES_MAX && this.#limits.isFull;
+  }
+
   /** Completes the last frame in `out` over several turns. Later output waits behind it. */
   sendRest(rest: ReplyRest): void {
     this.#long ??= new LongReplies(this.socket, () => {
@@ -146,11 +171,15 @@ export class FramedSocket {
 
   /** Sends what is in `out`. */
   flush(): void {
+    this.#isResting = false;
     if (this.#long?.isSending === true) return;
     if (this.out.length === 0 || this.socket.destroyed) return;
     const isTaken = this.out.sendTo(this.socket);
     // No "drain" follows when the system takes the bytes at once.
-    if (isTaken && this.#held.length > 0) setImmediate(() => this.#deliverHeld());
+    if (isTaken && (this.#held.length > 0 || this.#isPaused)) {
+      setImmediate(() => this.#deliverHeld());
+    }
+    this.#count();
   }
 
   /** Sends pending output, then closes. */
@@ -221,12 +250,29 @@ export class FramedSocket {
   }
 
   #isBlocked(): boolean {
-    const unsent = this.out.length + this.socket.writableLength + (this.#long?.bytesLeft ?? 0);
-    return this.#holds !== 0 || unsent > OUTPUT_BYTES_MAX;
+    this.#count();
+    const isBehind = this.#counted.owedBytes > this.#limits.backlogBytesMax;
+    return this.#holds !== 0 || this.#isResting || isBehind;
+  }
+
+  /** Brings the server's sums up to date. Returns the bytes of output that are in memory. */
+  #count(): number {
+    const unsent = this.out.length + this.socket.writableLength;
+    const owed = unsent + (this.#long?.bytesLeft ?? 0) + this.expectedBytes;
+    const isCounted = owed > BACKLOG_BYTES_MIN && !this.#isClosed;
+    const counted = this.#counted;
+    if (!isCounted && counted.owedBytes === 0) return 0;
+    const heldBytes = isCounted ? unsent + (this.#long?.heldBytes ?? 0) : 0;
+    const owedBytes = isCounted ? owed : 0;
+    this.#limits.heldBytes += heldBytes - counted.heldBytes;
+    this.#limits.owedBytes += owedBytes - counted.owedBytes;
+    counted.heldBytes = heldBytes;
+    counted.owedBytes = owedBytes;
+    return heldBytes;
   }
 
   #pauseOrResume(): void {
-    const isPaused = this.#held.length > 0 || this.#isBlocked();
+    const isPaused = this.#isBlocked() || this.#held.length > 0;
     if (isPaused === this.#isPaused) return;
     this.#isPaused = isPaused;
     if (isPaused) this.socket.pause();

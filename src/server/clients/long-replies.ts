@@ -16,6 +16,8 @@ export class LongReplies {
   readonly #done: () => void;
   readonly #parts = new Fifo<Buffer | ReplyRest>();
   #bytesLeft = 0;
+  /** The part of `bytesLeft` that is in memory. */
+  heldBytes = 0;
 
   /** @param done called whenever the socket has got the last byte. */
   constructor(socket: Output, done: () => void) {
@@ -38,6 +40,7 @@ export class LongReplies {
     this.#parts.push(before);
     this.#parts.push(rest);
     this.#bytesLeft += before.length + rest.bytes;
+    this.heldBytes += before.length;
   }
 
   #schedule(): void {
@@ -53,6 +56,7 @@ export class LongReplies {
       if (piece === null || piece === part) this.#parts.shift();
       if (piece === null) continue;
       this.#bytesLeft -= piece.length;
+      if (piece === part) this.heldBytes -= piece.length;
       if (this.#socket.write(piece)) this.#schedule();
       else this.#socket.once("drain", () => this.#schedule());
       return;

@@ -1,9 +1,15 @@
 /**
  * The requests of one client that have no answer yet, oldest first. They count for the limits on
  * outstanding requests. A connection with too many is not read any further.
+ *
+ * A read that waits must be answered before the next write of its connection is applied, however
+ * much output the client has left unread. So its reply counts as output from its arrival on.
  */
 import { Fifo } from "../../base/index.ts";
+import type { ReadService } from "../../tree/index.ts";
 import { ErrorCode } from "../../wire/index.ts";
+import type { Identity } from "../auth/index.ts";
+import { BACKLOG_BYTES_MAX } from "../limits/index.ts";
 import type { LimitedConnection, RequestLimits } from "../limits/index.ts";
 import { HoldReason } from "./framed-socket.ts";
 import type { FramedSocket } from "./framed-socket.ts";
@@ -11,6 +17,10 @@ import type { RequestCount } from "./request-count.ts";
 
 /** Number above which the connection is not read any further. */
 const PENDING_MAX = 1000;
+/** Length of an ACL's entry with the scheme `auth`, which grows into all identities. */
+const AUTH_ENTRY_BYTES = 16;
+/** Up to this length of the identities, a write is not searched for such entries. */
+const SHORT_IDS_BYTES = 256;
 
 export interface PendingRequest {
   readonly xid: number;
@@ -22,15 +32,22 @@ export interface PendingRequest {
   /** The error to answer with, whatever the request is; 0 for none. */
   readonly err: number;
   readonly receivedAtMs: number;
+  /** What the request is expected to grow into, in bytes. */
+  readonly expectedBytes: number;
 }
 
+type NewRequest = Omit<PendingRequest, "receivedAtMs" | "expectedBytes">;
+
 interface Connection extends LimitedConnection {
+  readonly sessionId: bigint;
+  readonly identity: Identity;
   readonly frames: FramedSocket;
   readonly count: RequestCount;
 }
 
 interface Services {
   readonly limits: RequestLimits;
+  readonly reads: ReadService;
   turnMs(): number;
 }
 
@@ -38,6 +55,8 @@ export class PendingRequests {
   readonly #connection: Connection;
   readonly #services: Services;
   readonly #requests = new Fifo<PendingRequest>();
+  /** The writes that are longer than all behind them, so the first is the longest. */
+  readonly #longest: PendingRequest[] = [];
 
   constructor(connection: Connection, services: Services) {
     this.#connection = connection;
@@ -48,8 +67,20 @@ export class PendingRequests {
     return this.#requests.length;
   }
 
-  add({ xid, type, body, bytes, err }: Omit<PendingRequest, "receivedAtMs">): void {
-    this.#requests.push({ xid, type, body, bytes, err, receivedAtMs: this.#services.turnMs() });
+  /** @param written - the body of a write. */
+  add({ xid, type, body, bytes, err }: NewRequest, written?: Buffer): void {
+    const growth = body === null ? this.#growthOf(written) : this.#replyBytesOf(type, body);
+    // This much is enough to make later requests wait.
+    const expectedBytes = Math.min(growth, BACKLOG_BYTES_MAX + 1);
+    const receivedAtMs = this.#services.turnMs();
+    const request = { xid, type, body, bytes, err, receivedAtMs, expectedBytes };
+    this.#requests.push(request);
+    this.#connection.frames.expectedBytes += expectedBytes;
+    if (written !== undefined) {
+      const longest = this.#longest;
+      while (longest.length > 0 && longest[longest.length - 1]!.bytes <= bytes) longest.pop();
+      longest.push(request);
+    }
     if (this.#requests.length > PENDING_MAX) this.#connection.frames.hold(HoldReason.pending);
     if (err === ErrorCode.ok) this.#services.limits.began(this.#connection, bytes);
   }
@@ -61,7 +92,9 @@ export class PendingRequests {
 
   /** Removes the oldest request, which is being answered; `finish` must follow. */
   shift(): void {
-    this.#requests.shift();
+    const request = this.#requests.shift();
+    if (request === this.#longest[0]) this.#longest.shift();
+    this.#connection.frames.expectedBytes -= request?.expectedBytes ?? 0;
   }
 
   /** Counts a request as answered. New requests may arrive during the call, and follow it. */
@@ -86,5 +119,19 @@ export class PendingRequests {
       if (next.err === ErrorCode.ok) limits.finished(this.#connection, next.bytes);
     }
     limits.forget(this.#connection);
+  }
+
+  #replyBytesOf(type: number, body: Buffer): number {
+    const writtenBytes = this.#longest[0]?.bytes ?? 0;
+    return this.#services.reads.forecast.bytesOf(type, body, this.#connection, writtenBytes);
+  }
+
+  /** Returns the most that the client's identities add to a write. */
+  #growthOf(written: Buffer | undefined): number {
+    const { bytes } = this.#connection.identity;
+    if (bytes <= SHORT_IDS_BYTES || written === undefined) return 0;
+    // The identities travel with each write, and stand in for `auth` in its ACLs.
+    const entries = written.includes("\0\0\0\x04auth") ? written.length / AUTH_ENTRY_BYTES : 0;
+    return bytes * (1 + Math.floor(entries));
   }
 }

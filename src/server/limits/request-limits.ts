@@ -8,6 +8,7 @@
  */
 import type { RequestLimitSettings } from "../../config/index.ts";
 import { WireError } from "../../wire/index.ts";
+import { OutputLimits } from "./output-limits.ts";
 
 /** The limit that may change at any time. */
 export interface OutstandingLimit {
@@ -27,6 +28,7 @@ export interface LimitedConnection {
 
 export class RequestLimits {
   readonly settings: RequestLimitSettings;
+  readonly output: OutputLimits;
   readonly #live: OutstandingLimit;
   readonly #shareCount: () => number;
   /** Number of times that a connection was held back, and number of refused large requests. */
@@ -40,6 +42,7 @@ export class RequestLimits {
   /** @param shareCount - returns how many servers share `globalOutstandingLimit` now. */
   constructor(settings: RequestLimitSettings, live: OutstandingLimit, shareCount = () => 1) {
     this.settings = settings;
+    this.output = new OutputLimits(settings.replyBytesMax);
     this.#live = live;
     this.#shareCount = shareCount;
   }

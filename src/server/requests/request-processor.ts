@@ -20,8 +20,8 @@ import type { Logins } from "../auth/index.ts";
 import { ClientAdmission } from "../clients/client-admission.ts";
 import type { ClientConnection, ClientGate } from "../clients/client-connection.ts";
 import { ClientHold } from "../clients/client-hold.ts";
-import { warnOfBadFrame, warnOfLongReply } from "../clients/client-warnings.ts";
-import type { ClientRequest, LongReply } from "../clients/connection-gate.ts";
+import { warnOfBadFrame, warnOfLongOutput } from "../clients/client-warnings.ts";
+import type { ClientRequest, LongOutput } from "../clients/connection-gate.ts";
 import type { ServerConfig } from "../../config/index.ts";
 import type { LeaderSessions } from "../sessions/leader-sessions.ts";
 import { Leadership } from "./leadership.ts";
@@ -247,10 +247,10 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     warnOfBadFrame(this.#options.complaints, connection, error);
   }
 
-  replyTooLong(connection: ClientConnection, reply: LongReply): void {
+  outputTooLong(connection: ClientConnection, output: LongOutput): void {
     const { complaints, config } = this.#options;
-    this.statistics.longReplies += 1;
-    warnOfLongReply(complaints, connection, reply, config.juteMaxBufferBytes);
+    if (output !== "backlog" && output !== "events") this.statistics.longReplies += 1;
+    warnOfLongOutput(complaints, connection, output, config.juteMaxBufferBytes);
   }
 
   hasOutput(connection: ClientConnection): void {

@@ -8,6 +8,7 @@ const unlimited: RequestLimitSettings = {
   throttledOpWaitMs: 0,
   largeRequestThresholdBytes: -1,
   largeRequestBytesMax: 100,
+  replyBytesMax: 100,
 };
 
 const live = { globalOutstandingLimit: 1000 };

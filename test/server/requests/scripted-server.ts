@@ -55,10 +55,13 @@ export class ScriptedServer {
   #nowMs = 1_000_000;
   #lastZxid = 0x1_0000_0000n;
 
-  /** @param monotonicMs - the clock; by default it stands still. */
-  constructor(monotonicMs?: () => number) {
+  /**
+   * @param monotonicMs - the clock; by default it stands still.
+   * @param lines - further lines of the configuration.
+   */
+  constructor(monotonicMs?: () => number, lines = "") {
     const clock = { monotonicMs: monotonicMs ?? (() => this.#nowMs), wallMs: () => this.#nowMs };
-    const config = parseServerConfig(CONFIG + SUPER, "zoo.cfg", () => null);
+    const config = parseServerConfig(`${CONFIG}${SUPER}\n${lines}`, "zoo.cfg", () => null);
     this.#live = config.live;
     this.processor = new RequestProcessor({
       events: new EventRing(clock),
@@ -173,6 +176,9 @@ export class ScriptedClient {
   readonly #socket = new EventEmitter();
   readonly #connection: ClientConnection;
   #isGreeted = false;
+  #isInTurn = false;
+  /** Output that waits in the socket; null while the client reads. */
+  #waiting: Buffer[] | null = null;
   #unread: Buffer = Buffer.alloc(0);
 
   constructor(server: ScriptedServer) {
@@ -187,14 +193,16 @@ export class ScriptedClient {
       remoteAddress: "127.0.0.1",
       destroyed: false,
       write: (bytes: Buffer) => {
-        this.#read(bytes);
-        return true;
+        if (this.#waiting === null) this.#read(bytes);
+        else this.#waiting.push(bytes);
+        return this.#waiting === null;
       },
       end: close,
       destroy: close,
       pause: () => undefined,
       resume: () => undefined,
     });
+    Object.defineProperty(this.#socket, "writableLength", { get: () => this.unreadBytes });
     const { processor } = server;
     const socket = this.#socket as unknown as Socket;
     const client = { subject: null, isSecure: false };
@@ -204,6 +212,35 @@ export class ScriptedClient {
 
   get sessionId(): bigint {
     return this.#connection.sessionId;
+  }
+
+  get unreadBytes(): number {
+    return this.#waiting?.reduce((sum, { length }) => sum + length, 0) ?? 0;
+  }
+
+  /** The memory that the unread output keeps. */
+  get unreadMemoryBytes(): number {
+    return this.#waiting?.reduce((sum, { buffer }) => sum + buffer.byteLength, 0) ?? 0;
+  }
+
+  /** Lets the requests that `send` makes arrive in one turn. */
+  together(send: () => void): void {
+    this.#isInTurn = true;
+    send();
+    this.#isInTurn = false;
+    this.#server.processor.flush();
+  }
+
+  stopReading(): void {
+    this.#waiting = [];
+  }
+
+  /** Reads the output that waits, and all later output. */
+  resumeReading(): void {
+    for (const bytes of this.#waiting ?? []) this.#read(bytes);
+    this.#waiting = null;
+    this.#socket.emit("drain");
+    this.#server.processor.flush();
   }
 
   /** Asks for a session: a new one, or the one with this id. */
@@ -256,7 +293,7 @@ export class ScriptedClient {
     const frame = new JuteWriter(64);
     frame.writeBuffer(body.takeCopy());
     this.#socket.emit("data", frame.takeCopy());
-    this.#server.processor.flush();
+    if (!this.#isInTurn) this.#server.processor.flush();
   }
 
   #read(chunk: Buffer): void {
