@@ -30,7 +30,7 @@ test.each(pick(/^((?:kubectl )?ensemble [^|]*)/u))("the program accepts: %s", as
 test.each(pick(/^ensemble shell -s \$SERVERS (.*)/u))("the shell accepts: %s", (line) => {
   const [name = "", ...words] = line.split(" ");
   const refuse = (complaint: unknown): never => expect.unreachable(String(complaint));
-  const context = { isScript: true, remark: refuse, tolerate: refuse };
+  const context = { isScript: true, isZkCli: false, remark: refuse, tolerate: refuse };
   expect(() => parseArguments(findCommand(name), words, context)).not.toThrow();
 });
 

@@ -6,28 +6,30 @@
 import type { Acl } from "../../client/index.ts";
 import { permLetters } from "../../wire/index.ts";
 import { CommandError } from "../output/command-error.ts";
+import type { ShellContext } from "./shell-context.ts";
 
 /**
  * Parses an access control list. Passes each wrong entry or letter to `tolerate`, and leaves it out
  * if `tolerate` returns: the list then grants less than was written, never more.
  */
-export function parseAcl(text: string, tolerate: (mistake: CommandError) => void): Acl[] {
-  const complain = (problem: string): void => {
+export function parseAcl(text: string, tolerate: ShellContext["tolerate"]): Acl[] {
+  const complain = (part: string, problem: string): void => {
     const message = `Cannot read access control list: ${problem}`;
-    tolerate(new CommandError("usage", message));
+    tolerate(new CommandError("usage", message), `${part} of the ACL is ignored: ${problem}`);
   };
   const acl: Acl[] = [];
   for (const entry of text.replace(/(?<!,),+$/u, "").split(",")) {
     const schemeEnd = entry.indexOf(":");
     const idEnd = entry.lastIndexOf(":");
     if (schemeEnd === idEnd) {
-      complain(`'${entry}': expected 'scheme:id:perms' with perms out of 'cdrwa'`);
+      complain("An entry", `'${entry}': expected 'scheme:id:perms' with perms out of 'cdrwa'`);
       continue;
     }
     let perms = 0;
     for (const letter of entry.slice(idEnd + 1)) {
       const bit = permLetters.find(([name]) => name === letter)?.[1];
-      if (bit === undefined) complain(`'${entry}': '${letter}' is no letter of 'cdrwa'`);
+      if (bit === undefined)
+        complain("A letter", `'${entry}': '${letter}' is no letter of 'cdrwa'`);
       else perms |= bit;
     }
     const id = { scheme: entry.slice(0, schemeEnd), id: entry.slice(schemeEnd + 1, idEnd) };

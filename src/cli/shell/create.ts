@@ -45,9 +45,9 @@ async function nodeOf(
   const [file, ttlText] = [args.flags.get("--file"), args.flags.get("-t")];
   if (file !== undefined && args.words.length > 2) throw wrongUse(create, "use --file or data");
   const aclText = args.words[file === undefined ? 2 : 1];
-  const meetBadAcl = ({ message }: CommandError): void => {
+  const meetBadAcl = ({ message }: CommandError, notice: string): void => {
     const hint = file === undefined ? "data with spaces needs quotes" : "--file gives the data";
-    context.tolerate(new CommandError("usage", `${message}; ${hint}`));
+    context.tolerate(new CommandError("usage", `${message}; ${hint}`), notice);
   };
   const word = wordAt(args, 0);
   const path = context.session.resolve(word);

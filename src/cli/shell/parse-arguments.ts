@@ -9,7 +9,7 @@ import { OLDER_WATCH, jsonFlag, wrongUse } from "./shell-command.ts";
 import type { ShellArguments, ShellCommand, ShellFlag } from "./shell-command.ts";
 import type { ShellContext } from "./shell-context.ts";
 
-type ParseContext = Pick<ShellContext, "isScript" | "remark" | "tolerate">;
+type ParseContext = Pick<ShellContext, "isScript" | "isZkCli" | "remark" | "tolerate">;
 
 /** @throws CommandError `usage`, which shows how the command is used. */
 export function parseArguments(
@@ -102,7 +102,7 @@ function find(command: ShellCommand, name: string): ShellFlag | undefined {
   return [...(command.flags ?? []), jsonFlag].find((flag) => flag.name === name);
 }
 
-/** Handles surplus words. zkCli ignores them, except for the older form of `-w`. */
+/** Refuses surplus words, unless they are the older form of `-w`, or the caller expects zkCli. */
 function meetFurtherWords(
   command: ShellCommand,
   further: readonly string[],
@@ -112,13 +112,28 @@ function meetFurtherWords(
   if (command.olderWord === "watch" && further.length === 1) {
     sorted.flags.set(OLDER_WATCH, "");
     context.remark(`'${command.name} path ${first}' is an old form: -w sets a watch`);
-  } else if (command.olderWord === "version" && further.length === 1 && /^-?\d+$/u.test(first)) {
-    context.remark(`'${first}' is ignored: -v sets a version`);
-  } else {
-    const hint =
-      command.rest === undefined ? "data with spaces needs quotes" : "put '--' before a command";
-    const mistake = wrongUse(command, `'${first}' is unexpected: ${hint}`);
-    if (command.isStrict === true) throw mistake;
-    context.tolerate(mistake);
+    return;
   }
+  const refusal = (hint: string) => wrongUse(command, `'${first}' is unexpected: ${hint}`);
+  if (command.rest !== undefined) throw refusal("put '--' before a command");
+  if (isCutOff(sorted.words.at(-further.length - 1) ?? "", further)) {
+    throw refusal("a quote counts only at the start of a word, and a backslash escapes nothing");
+  }
+  const isVersion =
+    command.olderWord === "version" && further.length === 1 && /^-?\d+$/u.test(first);
+  const hint = isVersion ? "-v sets a version" : "data with spaces needs quotes";
+  if (command.isStrict === true) throw refusal(hint);
+  const notice = `'${further.join(" ")}' is ignored: ${hint}`;
+  if (isVersion && context.isZkCli) context.remark(notice);
+  else context.tolerate(refusal(hint), notice);
+}
+
+/**
+ * Whether the line meant the surplus words to be a part of `word`, by the quoting of a Unix shell.
+ * To ignore them would store a damaged value.
+ */
+function isCutOff(word: string, further: readonly string[]): boolean {
+  const isOpen = (quote: string): boolean =>
+    word.split(quote).length % 2 === 0 && further.some((each) => each.includes(quote));
+  return word.endsWith("\\") || isOpen("'") || isOpen('"');
 }

@@ -99,9 +99,9 @@ async function carryOut(
     runLine: async (line) => {
       exitCode = await carryOut(shell, output, wordsOf(shell, line));
     },
-    tolerate: (mistake) => {
-      if (!shell.isScript) throw mistake;
-      output.remark(mistake.message);
+    tolerate: (mistake, notice) => {
+      if (!shell.isScript || !shell.isZkCli) throw mistake;
+      output.remark(notice);
     },
   };
   // Checks the command before connecting, so that a typing mistake is reported at once.

@@ -35,7 +35,7 @@ export interface ShellCommand {
   readonly words?: readonly string[];
   /** The name of the words after `--`, if they are a list of their own. */
   readonly rest?: string;
-  /** Whether surplus words are an error in scripts too. zkCli's own commands ignore them there. */
+  /** Whether surplus words are an error with `-server` too. Set for commands that zkCli lacks. */
   readonly isStrict?: true;
   /** The meaning of an additional word in older versions of zkCli. */
   readonly olderWord?: "watch" | "version";

@@ -23,7 +23,7 @@ export interface ShellSetting {
   readonly deps: CommandDeps;
   /** Undefined when there is no terminal. */
   readonly user: User | undefined;
-  /** Whether lines come from a pipe or file. Such lines must have the same effect as in zkCli. */
+  /** Whether lines come from a pipe or file. Such lines are split into words as in zkCli. */
   readonly isScript: boolean;
   /** Whether the session ends with this command. */
   readonly isSingle: boolean;
@@ -55,6 +55,9 @@ export interface ShellContext extends ShellSetting {
   readonly printEvent: Watcher;
   /** Runs another line, as `redo` does. */
   readonly runLine: (line: string) => Promise<void>;
-  /** Handles a mistake that does not stop zkCli: prints it in a script, and throws it elsewhere. */
-  readonly tolerate: (mistake: CommandError) => void;
+  /**
+   * Handles a mistake that does not stop zkCli. A script that runs with `-server` prints the notice
+   * and goes on. Anywhere else this throws the mistake.
+   */
+  readonly tolerate: (mistake: CommandError, notice: string) => void;
 }

@@ -3,6 +3,7 @@
  * and replace, the current node, the lines typed so far, and whether events are printed.
  */
 import { posix } from "node:path";
+import { parseConnectString } from "../../client/index.ts";
 import type { EnsembleClient } from "../../client/index.ts";
 import { CommandError } from "../output/command-error.ts";
 
@@ -75,6 +76,8 @@ export class ShellSession {
 
   /** Ends the current session, if any, and opens another on `servers`. @throws ZkError */
   async connect(servers = this.#servers): Promise<void> {
+    // A connection string that is refused must not cost the session and its ephemeral nodes.
+    if (this.#client !== undefined) parseConnectString(servers);
     await this.close();
     if (servers !== this.#servers && this.currentPath !== null) this.currentPath = "/";
     this.#servers = servers;

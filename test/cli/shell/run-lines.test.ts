@@ -5,6 +5,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import { describe, expect, test } from "vitest";
+import { describeCommands, findCommand } from "../../../src/cli/shell/commands.ts";
 import { runLines } from "../../../src/cli/shell/run-lines.ts";
 import type { LineSource, RunOptions } from "../../../src/cli/shell/run-lines.ts";
 import { ErrorCode, OpCode } from "../../../src/wire/index.ts";
@@ -189,6 +190,51 @@ describe("runLines()", () => {
     expect([stopped.end, stopped.shell.printed]).toEqual([2, []]);
   });
 
+  async function expectRefused(line: string, isZkCli = false): Promise<void> {
+    const { shell, end } = await runScript([line], { isZkCli });
+    expect(shell.told).toEqual([expect.stringMatching(/^Cannot /u), "1 of 1 commands failed"]);
+    expect(end).toBe(isZkCli ? 1 : 2);
+    expect(shell.transport.last.takeRequests()).toEqual([]);
+    expect(shell.context.session.state).toBe("connected");
+  }
+
+  test.each(describeCommands())("$name with surplus words fails, and sends nothing", ({ name }) => {
+    const words = (findCommand(name).words ?? []).map(() => "/a");
+    return expectRefused([name, ...words, "one", "two"].join(" "));
+  });
+
+  test.each([
+    "deleteall /app copy",
+    "deleteall /app dry-run",
+    "set /a hello world",
+    "set /a port 8080",
+    "delete /a 7",
+    "create /a x world:anyone:rx",
+    "setAcl /a world:anyone:r,nonsense",
+  ])("<%s> fails, and sends nothing", (line) => expectRefused(line));
+
+  test.each([
+    String.raw`set /a "{\"k\": 1}"`,
+    String.raw`set /a hello\ world`,
+    String.raw`set /a port\ 8080`,
+    "set /a key='a b'",
+  ])("<%s> stores no damaged value, with or without -server", async (line) => {
+    await expectRefused(line);
+    await expectRefused(line, true);
+  });
+
+  test.each([
+    ["set /a hello world", "'world' is ignored: data with spaces needs quotes"],
+    [
+      "setAcl /a world:anyone:rx",
+      "A letter of the ACL is ignored: 'world:anyone:rx': 'x' is no letter of 'cdrwa'",
+    ],
+  ])("after -server, <%s> runs as in zkCli, and says what is ignored", async (line, notice) => {
+    const shell = await bench({ isScript: true, isZkCli: true });
+    expect(await run(shell, line, statBytes())).toHaveLength(1);
+    expect(shell.told).toEqual([notice]);
+  });
+
   test("after -server, a script ends with 1 if its last command failed, as in zkCli", async () => {
     const isZkCli = true;
     expect((await runScript(["bogus", "printwatches"], { isZkCli })).end).toBe(0);
@@ -216,6 +262,12 @@ describe("runLines()", () => {
       "5 - history",
     ]);
     expect(shell.told[0]).toContain("the history has no line '9' before this one");
+  });
+
+  test("connect keeps the session if it refuses the connection string", async () => {
+    const shell = await bench();
+    await expect(run(shell, "connect zk2:port")).rejects.toThrow("expected a port");
+    expect(shell.context.session).toMatchObject({ state: "connected", servers: "zk1" });
   });
 
   test("close ends the session and connect opens another", async () => {

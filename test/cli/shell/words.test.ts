@@ -54,14 +54,15 @@ describe("parseArguments()", () => {
   function parse(
     words: readonly string[],
     isScript = false,
+    isZkCli = false,
   ): { flags: object; words: readonly string[]; told: string[] } {
     const told: string[] = [];
     const remark = (text: string): void => void told.push(text);
-    const tolerate = (mistake: CommandError): void => {
-      if (!isScript) throw mistake;
-      told.push(mistake.message);
+    const tolerate = (mistake: CommandError, notice: string): void => {
+      if (!isScript || !isZkCli) throw mistake;
+      told.push(notice);
     };
-    const parsed = parseArguments(command, words, { isScript, remark, tolerate });
+    const parsed = parseArguments(command, words, { isScript, isZkCli, remark, tolerate });
     return { flags: Object.fromEntries(parsed.flags), words: parsed.words, told };
   }
 
@@ -85,6 +86,7 @@ describe("parseArguments()", () => {
   test.each([
     [[], "path is missing"],
     [["/a", "b", "c"], "'c' is unexpected: data with spaces needs quotes"],
+    [["/a", "b", "0"], "'0' is unexpected: -v sets a version"],
     [["-x", "/a"], "unknown flag -x (put '--' before words that begin with a hyphen)"],
     [["-sx", "/a"], "unknown flag -sx (put '--' before words that begin with a hyphen)"],
     [["/a", "-v"], "-v needs a value"],
@@ -96,11 +98,12 @@ describe("parseArguments()", () => {
     );
   });
 
-  test("ignores the extra word of an older syntax, and any extra word in a script", () => {
-    expect(parse(["/a", "b", "0"]).told).toEqual(["'0' is ignored: -v sets a version"]);
-    expect(parse(["/a", "{b:", "1}"], true)).toMatchObject({
+  test("with -server, ignores the extra word of an older syntax, and any in a script", () => {
+    const older = parse(["/a", "b", "0"], false, true);
+    expect(older.told).toEqual(["'0' is ignored: -v sets a version"]);
+    expect(parse(["/a", "{b:", "1}"], true, true)).toMatchObject({
       words: ["/a", "{b:"],
-      told: [expect.stringContaining("'1}' is unexpected")],
+      told: ["'1}' is ignored: data with spaces needs quotes"],
     });
   });
 
