@@ -1,6 +1,6 @@
 /**
  * The test suites, one Vitest project each. docs/testing.md says what they check, and which of them
- * `npm test`, `.ci/run` and `.ci/nightly` run. Without `--project`, those of `npm test` take part.
+ * `npm test`, `.ci/run` and `.ci/nightly` run.
  */
 
 import { availableParallelism } from "node:os";
@@ -55,7 +55,7 @@ const servers = {
 
 const inFolder = (name: string): string[] => [`test/${name}/**/*.test.ts`];
 
-const QUICK: Record<string, Suite> = {
+const USUAL: Record<string, Suite> = {
   // Files share their process and its modules, which halves the time. So none may use `vi.mock`.
   unit: {
     ...base,
@@ -65,11 +65,12 @@ const QUICK: Record<string, Suite> = {
   },
   sim: { ...base, include: inFolder("sim"), exclude: PROOF },
   smoke: { ...servers, include: SMOKE },
-};
-
-const ON_REQUEST: Record<string, Suite> = {
   promises: { ...servers, include: inFolder("promises") },
   integration: { ...servers, include: inFolder("integration"), exclude: [...PROOF, ...SMOKE] },
+};
+
+/** These take part only with `--project`, because they need other programs or many minutes. */
+const ON_REQUEST: Record<string, Suite> = {
   proof: { ...servers, include: PROOF, testTimeout: 10 * MINUTE_MS },
   compat: { ...servers, include: inFolder("compat"), exclude: [...ZOOKEEPER, ...SECURITY] },
   zookeeper: { ...servers, include: ZOOKEEPER },
@@ -87,7 +88,7 @@ const ON_REQUEST: Record<string, Suite> = {
 };
 
 const isAnyNamed = process.argv.some((word) => word.startsWith("--project"));
-const suites = isAnyNamed ? { ...QUICK, ...ON_REQUEST } : QUICK;
+const suites = isAnyNamed ? { ...USUAL, ...ON_REQUEST } : USUAL;
 
 export default defineConfig({
   test: {
