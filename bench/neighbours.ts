@@ -9,8 +9,7 @@ import { createHash } from "node:crypto";
 import { once } from "node:events";
 import { parseArgs } from "node:util";
 import { Worker, parentPort } from "node:worker_threads";
-import { startEnsembleServer } from "../test/support/ensemble/ensemble-server.ts";
-import { layOutEnsemble } from "../test/support/ensemble/member-layout.ts";
+import { startStock } from "../test/support/ensemble/presets.ts";
 import { formatCount, formatShort, median, parseNumber } from "./numbers.ts";
 import { openSession, runPaced } from "./paced-load.ts";
 import type { PacedLoad, PacedResult } from "./paced-load.ts";
@@ -95,12 +94,10 @@ async function main(): Promise<void> {
   const rounds = parseNumber("--rounds", values.rounds, 1, 100);
   const measuredMs = parseNumber("--seconds", values.seconds, 0.1, 60) * 1000;
   const baseFolder = openWorkspace().folder;
-  const members = await layOutEnsemble(1, { baseFolder, config: limitSettings() });
-  const { folder, zooCfgPath, ports } = members[0]!;
-  const server = await startEnsembleServer({ name: "server", folder, zooCfgPath });
+  const server = await startStock("ensemble", 1, limitSettings(), { baseFolder });
   const worker = new Worker(new URL(import.meta.url));
   try {
-    const port = ports.client;
+    const port = server.clientPort(1);
     const session = await openSession(port);
     await session.succeedAll(1001, (at) => encodeCreate(1, at === 0 ? "/a" : `/a/n-${at}`, VALUE));
     await session.close();

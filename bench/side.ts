@@ -5,11 +5,8 @@
 import path from "node:path";
 import { buildPackage } from "./built-package.ts";
 import type { BuiltPackage } from "./built-package.ts";
-import { startApacheServer } from "../test/support/installs/apache-zookeeper.ts";
-import { startEnsembleServer } from "../test/support/ensemble/ensemble-server.ts";
-import { connectStringOf, layOutEnsemble } from "../test/support/ensemble/member-layout.ts";
+import { startStock } from "../test/support/ensemble/presets.ts";
 import type { MemberLayout, ZooCfg } from "../test/support/ensemble/member-layout.ts";
-import { waitUntilServing } from "../test/support/processes/server-process.ts";
 import type { ServerProcess } from "../test/support/processes/server-process.ts";
 
 /** The two sides: `ours` are Ensemble servers, `apache` are ZooKeeper servers. */
@@ -44,54 +41,27 @@ export interface Side {
   stop(): Promise<void>;
 }
 
-/** Starts the servers of a side and waits until all serve. Stops them if one does not. */
+/** Starts the servers of a side and waits until all serve. Kills them if one does not. */
 export async function startSide(options: SideOptions): Promise<Side> {
   const baseFolder = path.join(options.baseFolder, `${options.name}-${options.serverCount}`);
   const built =
     options.name === SideName.apache ? undefined : (options.built ?? (await buildPackage()));
-  const members = await layOutEnsemble(options.serverCount, {
-    baseFolder,
-    ...(options.config === undefined ? {} : { config: options.config }),
-  });
-  const servers: ServerProcess[] = [];
-  const stop = async (): Promise<void> => {
-    await Promise.all(servers.map((server) => server.stop()));
-  };
-  try {
-    for (const member of members) {
-      servers.push(await startMember(options, member, built));
-    }
-    await waitUntilServing(servers);
-  } catch (error) {
-    await stop();
-    throw error;
-  }
+  const program = built === undefined ? "apache" : "ensemble";
+  const argsOf = ({ id, zooCfgPath }: MemberLayout): string[] => [
+    ...(built?.nodeFlags ?? []),
+    ...(options.nodeFlagsOf?.(id) ?? []),
+    ...[built?.entryPoint ?? "", "server", zooCfgPath],
+  ];
+  const { serverCount, config } = options;
+  const ensemble = await startStock(program, serverCount, config, { baseFolder, argsOf });
   return {
     name: options.name,
-    members,
-    servers,
-    connectString: connectStringOf(members),
-    restart: async (index) => {
-      const server = await startMember(options, members[index] as MemberLayout, built);
-      servers[index] = server;
-      await waitUntilServing([server]);
+    members: ensemble.members,
+    get servers() {
+      return ensemble.ids.map((id) => ensemble.process(id));
     },
-    stop,
+    connectString: ensemble.connectString(),
+    restart: (index) => ensemble.start(program, index + 1),
+    stop: () => ensemble.stop(),
   };
-}
-
-function startMember(
-  options: SideOptions,
-  member: MemberLayout,
-  built: BuiltPackage | undefined,
-): Promise<ServerProcess> {
-  const { folder, zooCfgPath } = member;
-  const common = { name: `${options.name}-${member.id}`, folder, zooCfgPath, wait: false };
-  return options.name === SideName.apache
-    ? startApacheServer(common)
-    : startEnsembleServer({
-        ...common,
-        ...built,
-        nodeFlags: [...(built?.nodeFlags ?? []), ...(options.nodeFlagsOf?.(member.id) ?? [])],
-      });
 }

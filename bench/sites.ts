@@ -8,7 +8,8 @@ import { systemClock } from "../src/main/system-clock.ts";
 import { Mirror, MirrorStatus, PlaceFilter } from "../src/mirror/index.ts";
 import { DISTANCE_MS, siteLayouts, withSites } from "../test/integration/support/sites.ts";
 import { SlowLink } from "../test/integration/support/slow-link.ts";
-import { TestEnsemble, eventually } from "../test/integration/support/test-ensemble.ts";
+import { TestEnsemble } from "../test/support/ensemble/test-ensemble.ts";
+import { eventually } from "../test/support/eventually.ts";
 
 const SAMPLES = 21;
 const NODES = 20_000;

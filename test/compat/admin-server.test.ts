@@ -7,8 +7,9 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { EnsembleClient } from "../../src/client/index.ts";
 import { connect } from "../support/strict-client.ts";
 import { askAdmin, askAdminJson, enableAdminServers } from "../support/clients/admin-client.ts";
-import { ServerGroup } from "../support/ensemble/server-group.ts";
-import type { ServerKind } from "../support/ensemble/server-group.ts";
+import { layOutSteady } from "../support/ensemble/presets.ts";
+import type { Program } from "../support/ensemble/programs.ts";
+import type { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 import { superUser } from "../support/checks/tree-dump.ts";
 
 const ALIASES = [
@@ -58,26 +59,26 @@ function isExpectedToDiffer(command: string, isReplicated: boolean): boolean {
   return isReplicated && /^(?:initial_configuration|icfg)$/u.test(command);
 }
 
-const groups: ServerGroup[] = [];
+const groups: TestEnsemble[] = [];
 const clients: EnsembleClient[] = [];
 
 /**
  * Starts `count` servers of one kind. Returns them, their admin ports by id, and the leader's id.
  */
-async function start(kind: ServerKind, count: number) {
+async function start(kind: Program, count: number) {
   const config = { ...superUser.config, "admin.rateLimiterIntervalInMS": 0 };
-  const group = await ServerGroup.layOut(count, config);
+  const group = await layOutSteady(count, config);
   groups.push(group);
   const ports = await enableAdminServers(group);
   await group.start(kind);
-  const leader = await group.leader();
+  const leader = await group.whenLed();
   return { group, ports, leader };
 }
 
 type Started = Awaited<ReturnType<typeof start>>;
 
 async function visit({ group }: Started, id: number): Promise<void> {
-  const client = await connect(group.addressOf(id));
+  const client = await connect(group.connectString(id));
   clients.push(client);
   await client.create("/eph-", "", { mode: "ephemeralSequential" });
   await client.exists("/", { watch: () => undefined });
@@ -116,7 +117,7 @@ describe("Ensemble's admin server, compared with ZooKeeper's", () => {
 
   afterAll(async () => {
     for (const client of clients) await client.close();
-    for (const group of groups) await group.remove();
+    for (const group of groups) await group.dispose();
   });
 
   test("links to the same commands", async () => {
@@ -152,7 +153,7 @@ describe("Ensemble's admin server, compared with ZooKeeper's", () => {
 
   test("returns a snapshot that a ZooKeeper server can restore", async () => {
     const headers = { Authorization: `digest ${superUser.auth}` };
-    const client = await connect(ensemble.group.addressOf(1));
+    const client = await connect(ensemble.group.connectString(1));
     clients.push(client);
     await client.create("/only-in-ours", "saved");
     const taken = await askAdmin(ensemble.ports[0]!, "/commands/snapshot", { headers });
@@ -165,7 +166,7 @@ describe("Ensemble's admin server, compared with ZooKeeper's", () => {
       body: taken.body,
     });
     expect(restored).toEqual({ command: "restore", error: null, last_zxid: Number(zxid) });
-    const reader = await connect(apache.group.addressOf(1));
+    const reader = await connect(apache.group.connectString(1));
     clients.push(reader);
     expect((await reader.getData("/only-in-ours")).data?.toString()).toBe("saved");
   });

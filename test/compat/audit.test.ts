@@ -11,8 +11,8 @@ import type { CreateModeName } from "../../src/client/index.ts";
 import { connect } from "../support/strict-client.ts";
 import { installApacheZooKeeper } from "../support/installs/apache-zookeeper.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
-import { ServerGroup } from "../support/ensemble/server-group.ts";
-import type { ServerKind } from "../support/ensemble/server-group.ts";
+import { layOutSteady } from "../support/ensemble/presets.ts";
+import type { Program } from "../support/ensemble/programs.ts";
 
 const modes: readonly CreateModeName[] = [
   "persistentSequential",
@@ -77,19 +77,19 @@ function records(text: string): string[] {
   return [...(others ?? []), ...(atClose ?? []).sort(), stop];
 }
 
-async function auditOf(kind: ServerKind): Promise<string[]> {
-  const group = await ServerGroup.layOut(1, { "audit.enable": true, extendedTypesEnabled: true });
+async function auditOf(kind: Program): Promise<string[]> {
+  const group = await layOutSteady(1, { "audit.enable": true, extendedTypesEnabled: true });
   try {
     await group.start(kind);
-    await work(group.connectString);
+    await work(group.connectString());
     await group.stop();
     const text =
       kind === "apache"
-        ? await group.log(kind, 1)
+        ? group.logText(1, kind)
         : readFileSync(path.join(group.member(1).dataFolder, "zookeeper_audit.log"), "utf8");
     return records(text);
   } finally {
-    await group.remove();
+    await group.dispose();
   }
 }
 

@@ -7,35 +7,37 @@ import { rm } from "node:fs/promises";
 import path from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { CommandRun } from "../integration/support/command-run.ts";
-import { eventually } from "../integration/support/test-ensemble.ts";
+import { complaintsOf } from "../support/checks/complaints.ts";
+import { layOutSteady } from "../support/ensemble/presets.ts";
+import type { Program } from "../support/ensemble/programs.ts";
+import type { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
+import { eventually } from "../support/eventually.ts";
 import { connect } from "../support/strict-client.ts";
 import { installApacheZooKeeper } from "../support/installs/apache-zookeeper.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
 import { untilSameDisks } from "../support/checks/same-state.ts";
-import { ServerGroup } from "../support/ensemble/server-group.ts";
-import type { ServerKind } from "../support/ensemble/server-group.ts";
 
-const kinds: readonly ServerKind[] = ["apache", "apache-3.8"];
+const kinds: readonly Program[] = ["apache", "apache-3.8"];
 const installers = (["3.9", "3.8"] as const).map((line) => () => installApacheZooKeeper(line));
 
 await describeWithPeers("Backups of Apache ZooKeeper", installers, () => {
-  let group: ServerGroup;
+  let group: TestEnsemble;
 
   beforeAll(async () => {
-    group = await ServerGroup.layOut(3);
+    group = await layOutSteady(3);
   });
 
   afterAll(async () => {
-    await group.remove();
+    await group.dispose();
   });
 
   const command = (...args: string[]): CommandRun => new CommandRun(group.folder, ...args);
 
   test.each(kinds)("%s is archived, restored to a moment, and starts from that", async (kind) => {
     await group.start(kind);
-    const client = await connect(group.connectString);
+    const client = await connect(group.connectString());
     await client.create("/app", "v1");
-    const follow = ["backup", "archive", kind, "-s", group.connectString, "--name", "old"];
+    const follow = ["backup", "archive", kind, "-s", group.connectString(), "--name", "old"];
     const first = command(...follow);
     await first.match(/^Archiving old from 0x/mu);
     await client.create("/app/lock-", null, { mode: "ephemeralSequential" });
@@ -71,7 +73,7 @@ await describeWithPeers("Backups of Apache ZooKeeper", installers, () => {
       cpSync(path.join(group.folder, `${kind}-data`, "version-2"), data, { recursive: true });
     }
     await group.start(kind);
-    const next = await connect(group.connectString);
+    const next = await connect(group.connectString());
     expect((await next.getData("/app")).data?.toString()).toBe("v2");
     expect((await next.getChildren("/app")).children).toEqual([]);
     await next.close();
@@ -79,12 +81,12 @@ await describeWithPeers("Backups of Apache ZooKeeper", installers, () => {
     for (const { dataFolder } of group.members) {
       await rm(path.join(dataFolder, "version-2"), { recursive: true });
     }
-    expect(await group.complaints()).toEqual([]);
+    expect(complaintsOf(group)).toEqual([]);
   });
 
   test.each(kinds)("%s starts from a moment that its own files lead to", async (kind) => {
     await group.start(kind);
-    const client = await connect(group.connectString);
+    const client = await connect(group.connectString());
     await client.create("/app", "v1");
     await client.create("/app/lock-", null, { mode: "ephemeralSequential" });
     const { mzxid } = await client.setData("/app", "v2");
@@ -106,7 +108,7 @@ await describeWithPeers("Backups of Apache ZooKeeper", installers, () => {
       cpSync(path.join(group.folder, restored, "version-2"), data, { recursive: true });
     }
     await group.start(kind);
-    const next = await connect(group.connectString);
+    const next = await connect(group.connectString());
     expect((await next.getData("/app")).data?.toString()).toBe("v2");
     expect((await next.getChildren("/app")).children).toEqual([]);
     await next.close();

@@ -10,7 +10,8 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { installClickHouse, runClickHouse } from "./support/chdb.ts";
 import { connectTo } from "../support/checks/mixed-use.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
-import { ServerGroup } from "../support/ensemble/server-group.ts";
+import { layOutSteady } from "../support/ensemble/presets.ts";
+import type { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 
 const checks = fileURLToPath(new URL("clickhouse/checks.py", import.meta.url));
 const replicated = "engine=ReplicatedMergeTree";
@@ -46,14 +47,14 @@ const story: readonly (readonly [statement: string, outcome: unknown])[] = [
 ];
 
 await describeWithPeers("ClickHouse on our server", [installClickHouse], () => {
-  let group: ServerGroup;
+  let group: TestEnsemble;
 
   beforeAll(async () => {
-    group = await ServerGroup.layOut(1, { "ensemble.clickhouse": true });
+    group = await layOutSteady(1, { "ensemble.clickhouse": true });
     await group.start("ensemble");
   });
 
-  afterAll(() => group.remove());
+  afterAll(() => group.dispose());
 
   test("KeeperMap and replicated tables work, and dropping them deletes their nodes", async () => {
     const folder = join(group.folder, "clickhouse");

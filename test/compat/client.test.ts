@@ -2,9 +2,6 @@
  * Tests the client library against the real Apache ZooKeeper: every operation, and a server that is
  * killed and comes back.
  */
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import path from "node:path";
 import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
 import { MultiError, ZkError } from "../../src/client/index.ts";
 import type {
@@ -18,40 +15,29 @@ import type {
 } from "../../src/client/index.ts";
 import { nodeTransport } from "../../src/client/transport-node.ts";
 import { connect } from "../support/strict-client.ts";
-import {
-  installApacheZooKeeper,
-  startApacheEnsemble,
-  startApacheServer,
-} from "../support/installs/apache-zookeeper.ts";
-import type { ApacheEnsemble } from "../support/installs/apache-zookeeper.ts";
+import { installApacheZooKeeper } from "../support/installs/apache-zookeeper.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
-import type { ServerProcess } from "../support/processes/server-process.ts";
+import { startStock } from "../support/ensemble/presets.ts";
+import type { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 
 const INSTALL_TIMEOUT_MS = 400_000;
 const SESSION_TIMEOUT_MS = 30_000;
 
 await describeWithPeers("EnsembleClient on Apache ZooKeeper", [installApacheZooKeeper], () => {
-  let baseFolder: string;
-  let ensemble: ApacheEnsemble;
-  let server: ServerProcess;
+  let ensemble: TestEnsemble;
   let root: string;
   let testNumber = 0;
 
   const open = (suffix = ""): Promise<EnsembleClient> =>
-    connect(ensemble.connectString + suffix, {
+    connect(ensemble.connectString() + suffix, {
       sessionTimeoutMs: SESSION_TIMEOUT_MS,
     });
 
   beforeAll(async () => {
-    baseFolder = await mkdtemp(path.join(tmpdir(), "ensemble-client-"));
-    ensemble = await startApacheEnsemble(1, { baseFolder });
-    server = ensemble.servers[0]!;
+    ensemble = await startStock("apache", 1);
   }, INSTALL_TIMEOUT_MS);
 
-  afterAll(async () => {
-    await server.stop();
-    await rm(baseFolder, { recursive: true, force: true });
-  });
+  afterAll(() => ensemble.dispose());
 
   beforeEach(async () => {
     testNumber += 1;
@@ -147,12 +133,11 @@ await describeWithPeers("EnsembleClient on Apache ZooKeeper", [installApacheZooK
     await client.getChildren("/", { watch });
     const sessionId = client.sessionId;
 
-    await server.kill();
+    await ensemble.kill();
     // The client sends this on the broken connection, or keeps it for the next one if it has
     // already noticed the loss.
     const early = client.getData("/stays").catch((error: unknown) => ZkError.from(error).code);
-    const { folder, zooCfgPath } = ensemble.members[0]!;
-    server = await startApacheServer({ name: "apache-1", folder, zooCfgPath });
+    await ensemble.start("apache");
     const late = client.getData("/stays");
     expect((await late).data?.toString()).toBe("0");
     expect([await late, "connectionLoss"]).toContainEqual(await early);
@@ -173,7 +158,7 @@ await describeWithPeers("EnsembleClient on Apache ZooKeeper", [installApacheZooK
 
   test("watches fire after a reconnect for changes made while the client was disconnected", async () => {
     const transport = new BreakableTransport();
-    const client = await connect(ensemble.connectString + root, { transport });
+    const client = await connect(ensemble.connectString() + root, { transport });
     await client.create("/changes", "0");
     await client.create("/stays", "0");
     await client.create("/goes", "0");
@@ -215,9 +200,8 @@ await describeWithPeers("EnsembleClient on Apache ZooKeeper", [installApacheZooK
     };
     const indexes = Array.from({ length: count }, (_, index) => index);
     await Promise.all(indexes.map((index) => client.exists(pathOf(index), { watch })));
-    await server.stop();
-    const { folder, zooCfgPath } = ensemble.members[0]!;
-    server = await startApacheServer({ name: "apache-1", folder, zooCfgPath });
+    await ensemble.stop();
+    await ensemble.start("apache");
     await Promise.all(indexes.map((index) => client.create(pathOf(index), "")));
     await client.sync();
     expect(fired).toBe(count);
@@ -226,7 +210,7 @@ await describeWithPeers("EnsembleClient on Apache ZooKeeper", [installApacheZooK
 
   test("a session expires when its client is disconnected for too long", async () => {
     const transport = new BreakableTransport();
-    const client = await connect(ensemble.connectString + root, {
+    const client = await connect(ensemble.connectString() + root, {
       sessionTimeoutMs: 1000,
       transport,
     });

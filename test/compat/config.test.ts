@@ -19,7 +19,7 @@ import type { ConfigProbe } from "./support/config-probes.ts";
 import { askFourLetterWord } from "../support/clients/four-letter-word.ts";
 import { startJavaProgram } from "./support/java-program.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
-import { ServerGroup } from "../support/ensemble/server-group.ts";
+import { layOutSteady } from "../support/ensemble/presets.ts";
 
 const program = fileURLToPath(new URL("java/ConfigCheck.java", import.meta.url));
 
@@ -73,11 +73,11 @@ const BOB = `bob:${createHash("sha1").update("bob:secret").digest("base64")}`;
  * and the number of clients that it accepts.
  */
 async function askServer(kind: "apache" | "ensemble"): Promise<Record<string, unknown>> {
-  const group = await ServerGroup.layOut(1, SETTINGS);
+  const group = await layOutSteady(1, SETTINGS);
   const clients: EnsembleClient[] = [];
   const connectClient = async (): Promise<EnsembleClient> => {
     const options = { firstConnectTimeoutMs: clients.length < 4 ? 20_000 : 1000 };
-    const client = await connect(group.connectString, options);
+    const client = await connect(group.connectString(), options);
     clients.push(client);
     return client;
   };
@@ -86,7 +86,7 @@ async function askServer(kind: "apache" | "ensemble"): Promise<Record<string, un
     const client = await connectClient();
     const acl = [{ perms: Perms.all, id: { scheme: "digest", id: BOB } }];
     await client.create("/bob", "his", { acl });
-    const bob = await connect(group.connectString, {
+    const bob = await connect(group.connectString(), {
       auth: [{ scheme: "digest", auth: "bob:secret" }],
     });
     clients.push(bob);
@@ -108,7 +108,7 @@ async function askServer(kind: "apache" | "ensemble"): Promise<Record<string, un
     return { ...seen, connections: clients.length };
   } finally {
     await Promise.allSettled(clients.map((client) => client.close()));
-    await group.remove();
+    await group.dispose();
   }
 }
 

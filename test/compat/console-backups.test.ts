@@ -7,17 +7,17 @@ import { finish } from "../integration/console/support/finish-job.ts";
 import { connect } from "../support/strict-client.ts";
 import { installApacheZooKeeper } from "../support/installs/apache-zookeeper.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
-import { ServerGroup } from "../support/ensemble/server-group.ts";
+import { layOutSteady } from "../support/ensemble/presets.ts";
 
 await describeWithPeers("Backups in the console", [() => installApacheZooKeeper("3.9")], () => {
   test("a backup of ZooKeeper brings back a node while its clients stay", async () => {
-    const group = await ServerGroup.layOut(2);
-    onTestFinished(() => group.remove());
+    const group = await layOutSteady(2);
+    onTestFinished(() => group.dispose());
     await group.start("apache");
     const archive = path.join(group.folder, "archive");
-    const site = await ConsoleProcess.start(group.connectString, "--archive", archive);
+    const site = await ConsoleProcess.start(group.connectString(), "--archive", archive);
     onTestFinished(() => site.stop());
-    const client = await connect(group.connectString);
+    const client = await connect(group.connectString());
     onTestFinished(() => client.close());
     await client.create("/app/config", "v1", { parents: "persistent" });
     await site.call("backUp", {});

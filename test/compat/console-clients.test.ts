@@ -6,7 +6,7 @@ import { connect } from "../support/strict-client.ts";
 import { enableAdminServers } from "../support/clients/admin-client.ts";
 import { installApacheZooKeeper } from "../support/installs/apache-zookeeper.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
-import { ServerGroup } from "../support/ensemble/server-group.ts";
+import { layOutSteady } from "../support/ensemble/presets.ts";
 
 const PATIENTLY = { timeout: 60_000 };
 
@@ -16,22 +16,22 @@ await describeWithPeers("The console's clients on ZooKeeper", [installApacheZooK
     ["the admin port", "srvr"],
   ] as const) {
     test(`sessions and settings come by ${way}, and the rest has a reason`, async () => {
-      const group = await ServerGroup.layOut(1, {
+      const group = await layOutSteady(1, {
         "4lw.commands.whitelist": words,
         maxClientCnxns: 77,
         maxSessionTimeout: 30_000,
         forceSync: "no",
         "ssl.keyStore.password": "hush",
       });
-      onTestFinished(() => group.remove());
+      onTestFinished(() => group.dispose());
       const flags =
         way === "words" ? [] : ["--admin-port", String(await enableAdminServers(group))];
       const [site] = await Promise.all([
-        ConsoleProcess.start(`${group.connectString}/app`, ...flags),
+        ConsoleProcess.start(`${group.connectString()}/app`, ...flags),
         group.start("apache"),
       ]);
       onTestFinished(() => site.stop());
-      const client = await connect(group.connectString, { sessionTimeoutMs: 30_000 });
+      const client = await connect(group.connectString(), { sessionTimeoutMs: 30_000 });
       onTestFinished(() => client.close());
       for (const path of ["/app/lock", "/outside"]) {
         await client.create(path, "", { mode: "ephemeral", parents: "persistent" });

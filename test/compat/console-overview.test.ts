@@ -5,31 +5,32 @@ import { ConsoleProcess } from "../integration/console/support/console-process.t
 import { connect } from "../support/strict-client.ts";
 import { installApacheZooKeeper } from "../support/installs/apache-zookeeper.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
-import { ServerGroup } from "../support/ensemble/server-group.ts";
+import { layOutSteady } from "../support/ensemble/presets.ts";
+import type { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 
 const patient = { timeout: 60_000, interval: 200 };
 
 await describeWithPeers("The overview of ZooKeeper's servers", [installApacheZooKeeper], () => {
-  let group: ServerGroup;
+  let group: TestEnsemble;
   let site: ConsoleProcess;
   const view = () => site.call("overview", { events: 100 });
 
   beforeAll(async () => {
-    group = await ServerGroup.layOut(3, { "4lw.commands.whitelist": "srvr" });
+    group = await layOutSteady(3, { "4lw.commands.whitelist": "srvr" });
     await appendFile(group.member(1).zooCfgPath, "4lw.commands.whitelist=*\n");
     await group.start("apache");
-    site = await ConsoleProcess.start(group.connectString);
+    site = await ConsoleProcess.start(group.connectString());
   });
 
   afterAll(async () => {
     await site.stop();
-    await group.remove();
+    await group.dispose();
   });
 
   test("shows the members, and gives the reason for all that is missing", async () => {
     await expect.poll(async () => (await view()).state, patient).toBe("well");
     const { members, plots, unknown, handOver } = await view();
-    const leader = await group.leader();
+    const leader = await group.whenLed();
     expect(members).toMatchObject(
       group.ids.map((id) => ({ id, role: id === leader ? "leader" : "follower" })),
     );
@@ -41,7 +42,7 @@ await describeWithPeers("The overview of ZooKeeper's servers", [installApacheZoo
   });
 
   test("samples the load by itself", async () => {
-    const client = await connect(group.addressOf(1));
+    const client = await connect(group.connectString(1));
     onTestFinished(() => client.close());
     const measured = async () => {
       await client.create("/order-", "", { mode: "persistentSequential" });
@@ -55,10 +56,10 @@ await describeWithPeers("The overview of ZooKeeper's servers", [installApacheZoo
   });
 
   test("notes a killed leader, and its successor", async () => {
-    const killed = await group.leader();
+    const killed = await group.whenLed();
     await group.kill([killed]);
     const events = async () => (await view()).events.map(({ text }) => text);
     await expect.poll(events, patient).toContain(`Server ${killed}: not running`);
-    await expect.poll(events, patient).toContain(`Server ${await group.leader()} leads`);
+    await expect.poll(events, patient).toContain(`Server ${await group.whenLed()} leads`);
   });
 });

@@ -7,27 +7,28 @@ import { installApacheZooKeeper } from "../support/installs/apache-zookeeper.ts"
 import { describeWithPeers } from "./support/real-peers.ts";
 import { recipePrograms, startRecipePeer } from "./support/recipe-peer.ts";
 import type { RecipePeer } from "./support/recipe-peer.ts";
-import { ServerGroup } from "../support/ensemble/server-group.ts";
+import { layOutSteady } from "../support/ensemble/presets.ts";
+import type { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 
 const WAIT = { timeout: 60_000 };
 const needs = [installApacheZooKeeper, recipePrograms.curator, recipePrograms.kazoo];
 
 await describeWithPeers("The console's view of other libraries' recipes", needs, () => {
-  let group: ServerGroup;
+  let group: TestEnsemble;
   let site: ConsoleProcess;
   let client: EnsembleClient;
   const view = (path: string) =>
     site.first("followRecipe", { path, activeFrom: 0, waitingFrom: 0 });
 
   beforeAll(async () => {
-    group = await ServerGroup.layOut(1);
-    return () => group.remove();
+    group = await layOutSteady(1);
+    return () => group.dispose();
   });
 
   beforeAll(async () => {
     await group.start("apache");
-    site = await ConsoleProcess.start(group.connectString);
-    client = await connect(group.connectString);
+    site = await ConsoleProcess.start(group.connectString());
+    client = await connect(group.connectString());
     return () => Promise.all([site.stop(), client.close()]);
   });
 
@@ -39,7 +40,7 @@ await describeWithPeers("The console's view of other libraries' recipes", needs,
     const isKazoo = layout === "kazoo";
 
     beforeAll(async () => {
-      peer = await startRecipePeer(layout, group.connectString);
+      peer = await startRecipePeer(layout, group.connectString());
       return () => peer.kill();
     });
 

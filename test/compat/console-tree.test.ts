@@ -5,24 +5,25 @@ import { ConsoleProcess } from "../integration/console/support/console-process.t
 import { connect } from "../support/strict-client.ts";
 import { installApacheZooKeeper } from "../support/installs/apache-zookeeper.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
-import { ServerGroup } from "../support/ensemble/server-group.ts";
+import { layOutSteady } from "../support/ensemble/presets.ts";
+import type { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 
 await describeWithPeers("The console's tree on ZooKeeper", [installApacheZooKeeper], () => {
-  let group: ServerGroup;
+  let group: TestEnsemble;
   let client: EnsembleClient;
   let site: ConsoleProcess;
 
   beforeAll(async () => {
-    group = await ServerGroup.layOut(1, { "audit.enable": true });
+    group = await layOutSteady(1, { "audit.enable": true });
     await group.start("apache");
-    client = await connect(group.connectString);
+    client = await connect(group.connectString());
     await client.create("/chroot");
-    site = await ConsoleProcess.start(`${group.connectString}/chroot`);
+    site = await ConsoleProcess.start(`${group.connectString()}/chroot`);
   });
 
   afterAll(async () => {
     await Promise.all([site.stop(), client.close()]);
-    await group.remove();
+    await group.dispose();
   });
 
   const text = (content: string) => ({ encoding: "text", content }) as const;
@@ -44,7 +45,7 @@ await describeWithPeers("The console's tree on ZooKeeper", [installApacheZooKeep
       end: "complete",
     });
     await expect
-      .poll(() => group.log("apache", 1))
+      .poll(() => group.logText(1, "apache"))
       .toMatch(
         /user=\S*console\/ada\S*\t.*operation=setData\tznode=\/chroot\/app\tresult=success/u,
       );

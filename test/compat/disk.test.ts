@@ -10,19 +10,21 @@ import { installApacheZooKeeper } from "../support/installs/apache-zookeeper.ts"
 import { busyTreeConfig, leaveSession, writeRound } from "./support/busy-tree.ts";
 import { RawSession } from "../support/clients/raw-session.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
-import { ServerGroup } from "../support/ensemble/server-group.ts";
-import type { ServerKind } from "../support/ensemble/server-group.ts";
-import { dumpTree } from "../support/checks/tree-dump.ts";
-import type { TreeDump } from "../support/checks/tree-dump.ts";
+import { complaintsOf } from "../support/checks/complaints.ts";
+import { layOutSteady } from "../support/ensemble/presets.ts";
+import type { Program } from "../support/ensemble/programs.ts";
+import type { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
+import { dumpFacts } from "../support/checks/tree-dump.ts";
+import type { TreeFacts } from "../support/checks/tree-dump.ts";
 
 /** Transactions per snapshot, so few that each round of writes takes several snapshots. */
 const SNAPSHOT_EVERY = 60;
 
 await describeWithPeers("One disk for Apache's server and ours", [installApacheZooKeeper], () => {
-  let group: ServerGroup;
+  let group: TestEnsemble;
 
   afterEach(async () => {
-    await group.remove();
+    await group.dispose();
   });
 
   const filesOf = async (id: number, prefix: string): Promise<string[]> => {
@@ -30,18 +32,20 @@ await describeWithPeers("One disk for Apache's server and ours", [installApacheZ
     return names.filter((name) => name.startsWith(prefix)).sort();
   };
 
-  const dump = (id: number): Promise<TreeDump> => dumpTree(group.addressOf(id));
+  const dump = (id: number): Promise<TreeFacts> => dumpFacts(group.connectString(id));
 
   /** Writes a round and leaves a session open. Returns the resulting tree and the session. */
-  async function write(round: number): Promise<{ tree: TreeDump; session: RawSession["granted"] }> {
-    const root = await writeRound(group.addressOf(1), round);
+  async function write(
+    round: number,
+  ): Promise<{ tree: TreeFacts; session: RawSession["granted"] }> {
+    const root = await writeRound(group.connectString(1), round);
     const session = await leaveSession(group.member(1).ports.client, `${root}/ephemeral`);
     return { tree: await dump(1), session };
   }
 
   test("standalone servers take turns on one folder and keep its tree and sessions", async () => {
-    group = await ServerGroup.layOut(1, { ...busyTreeConfig, snapCount: SNAPSHOT_EVERY });
-    const turns: [ServerKind, "stop" | "kill"][] = [
+    group = await layOutSteady(1, { ...busyTreeConfig, snapCount: SNAPSHOT_EVERY });
+    const turns: [Program, "stop" | "kill"][] = [
       ["ensemble", "stop"],
       ["ensemble", "kill"],
       ["apache", "stop"],
@@ -67,15 +71,15 @@ await describeWithPeers("One disk for Apache's server and ours", [installApacheZ
       expect(oldest).toBeDefined();
       expect(newer).not.toEqual([]);
     }
-    expect(await group.complaints()).toEqual([]);
+    expect(complaintsOf(group)).toEqual([]);
   });
 
   test.each(["gz", "snappy"])(
     "each server reads the other's snapshots with %s compression",
     async (method) => {
       const config = { ...busyTreeConfig, snapCount: SNAPSHOT_EVERY };
-      group = await ServerGroup.layOut(1, { ...config, "snapshot.compression.method": method });
-      let expected: TreeDump | undefined;
+      group = await layOutSteady(1, { ...config, "snapshot.compression.method": method });
+      let expected: TreeFacts | undefined;
       for (const [turn, kind] of (["ensemble", "apache", "ensemble"] as const).entries()) {
         await group.start(kind);
         if (expected !== undefined)
@@ -86,41 +90,41 @@ await describeWithPeers("One disk for Apache's server and ours", [installApacheZ
         const snapshots = await filesOf(1, "snapshot.");
         const [newest] = snapshots.slice(-1);
         expect(newest).toMatch(new RegExp(`\\.${method}$`, "u"));
-        expect(await group.log(kind, 1)).not.toMatch(/Problem reading snap file|Snapshot skipped/u);
+        expect(group.logText(1, kind)).not.toMatch(/Problem reading snap file|Snapshot skipped/u);
       }
       await group.start("apache");
       expect(await dump(1)).toEqual(expected);
-      expect(await group.complaints()).toEqual([]);
+      expect(complaintsOf(group)).toEqual([]);
     },
   );
 
   test.each(["stop", "kill"] as const)(
     "ZooKeeper restores the tree from Ensemble's log alone, after %s",
     async (end) => {
-      group = await ServerGroup.layOut(1, busyTreeConfig);
+      group = await layOutSteady(1, busyTreeConfig);
       await group.start("ensemble");
       const { tree } = await write(1);
       await group[end]();
       expect(await filesOf(1, "snapshot.")).toEqual(["snapshot.0"]);
       await group.start("apache");
       expect(await dump(1)).toEqual(tree);
-      expect(await group.complaints()).toEqual([]);
+      expect(complaintsOf(group)).toEqual([]);
     },
   );
 
   test("Ensemble restores the tree from ZooKeeper's log alone, after kill -9", async () => {
-    group = await ServerGroup.layOut(1, busyTreeConfig);
+    group = await layOutSteady(1, busyTreeConfig);
     await group.start("apache");
     const { tree } = await write(1);
     await group.kill();
     expect(await filesOf(1, "snapshot.")).toEqual(["snapshot.0"]);
     await group.start("ensemble");
     expect(await dump(1)).toEqual(tree);
-    expect(await group.complaints()).toEqual([]);
+    expect(complaintsOf(group)).toEqual([]);
   });
 
   test("three ZooKeeper servers become Ensemble servers and back, and keep their data", async () => {
-    group = await ServerGroup.layOut(3, { ...busyTreeConfig, snapCount: SNAPSHOT_EVERY });
+    group = await layOutSteady(3, { ...busyTreeConfig, snapCount: SNAPSHOT_EVERY });
     await group.start("apache");
     await write(1);
     await group.kill();
@@ -128,13 +132,13 @@ await describeWithPeers("One disk for Apache's server and ours", [installApacheZ
     let { tree } = await write(2);
     await group.kill();
     // ZooKeeper sometimes complains about its own snapshots if it took them during writes.
-    const before = await group.complaints();
+    const before = complaintsOf(group);
     for (const [index, kind] of (["ensemble", "apache"] as const).entries()) {
       await group.start(kind);
       for (const id of group.ids) expect(await dump(id), `${kind} ${id}`).toEqual(tree);
       ({ tree } = await write(3 + index));
       await group[index === 0 ? "kill" : "stop"]();
     }
-    expect(await group.complaints()).toEqual(before);
+    expect(complaintsOf(group)).toEqual(before);
   });
 });

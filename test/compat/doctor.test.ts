@@ -4,18 +4,18 @@ import { expect, onTestFinished, test } from "vitest";
 import { connect } from "../../src/client/index.ts";
 import { runDoctor } from "../integration/support/run-doctor.ts";
 import { findFreePorts } from "../support/processes/ports.ts";
-import { ServerGroup } from "../support/ensemble/server-group.ts";
+import { layOutSteady } from "../support/ensemble/presets.ts";
 
 const like = (pattern: RegExp | string): unknown => expect.stringMatching(pattern);
 
 test("the doctor names ZooKeeper's mistakes, and says what ZooKeeper does not tell", async () => {
-  const group = await ServerGroup.layOut(3, {
+  const group = await layOutSteady(3, {
     "autopurge.purgeInterval": 1,
     "admin.serverAddress": "127.0.0.1",
     "admin.enableServer": true,
     "jvm.pause.monitor": true,
   });
-  onTestFinished(() => group.remove());
+  onTestFinished(() => group.dispose());
   const adminPorts = await findFreePorts(3);
   const mistakes = [
     "maxClientCnxns=20\n",
@@ -26,10 +26,12 @@ test("the doctor names ZooKeeper's mistakes, and says what ZooKeeper does not te
     appendFileSync(zooCfgPath, `admin.serverPort=${adminPorts[at]!}\n${mistakes[at]!}`);
   }
   await group.start("apache");
-  const [one, two, three] = group.ids.map((id) => group.addressOf(id));
-  const clients = await Promise.all(Array.from({ length: 16 }, () => connect(group.addressOf(1))));
+  const [one, two, three] = group.ids.map((id) => group.connectString(id));
+  const clients = await Promise.all(
+    Array.from({ length: 16 }, () => connect(group.connectString(1))),
+  );
   await clients[0]!.create("/big", Buffer.alloc(900_000));
-  const servers = ["-s", group.connectString];
+  const servers = ["-s", group.connectString()];
 
   const byWords = await runDoctor(...servers);
   expect(["service", "ids", "lists"].map((check) => byWords.status(check))).toEqual(

@@ -16,8 +16,9 @@ import type { LoadedServer } from "./support/figure-load.ts";
 import type { ZooCfg } from "../support/ensemble/member-layout.ts";
 import { findFreePorts } from "../support/processes/ports.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
-import { ServerGroup } from "../support/ensemble/server-group.ts";
-import type { ServerKind } from "../support/ensemble/server-group.ts";
+import { layOutSteady } from "../support/ensemble/presets.ts";
+import type { Program } from "../support/ensemble/programs.ts";
+import type { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 
 type Figures = Readonly<Record<string, unknown>>;
 
@@ -102,7 +103,7 @@ interface Counted {
 
 /** Puts the load on the servers with these ids, one after the other. Returns their figures. */
 async function load(
-  group: ServerGroup,
+  group: TestEnsemble,
   ask: Ask,
   ids: readonly number[],
   secure?: LoadedServer["secure"],
@@ -143,16 +144,12 @@ interface Report {
   readonly stats: Figures;
 }
 
-async function play(kind: ServerKind): Promise<Report> {
+async function play(kind: Program): Promise<Report> {
   const [port = 0] = await findFreePorts(1);
   const slow = { "fsync.warningthresholdms": 0 };
-  const alone = await ServerGroup.layOut(
-    1,
-    { ...config, ...slow, ...tlsConfig(port) },
-    { jvmFlags },
-  );
+  const alone = await layOutSteady(1, { ...config, ...slow, ...tlsConfig(port) }, { jvmFlags });
   const silence = { "nio.sessionlessCnxnTimeout": 500 };
-  const three = await ServerGroup.layOut(3, { ...config, ...silence });
+  const three = await layOutSteady(3, { ...config, ...silence });
   try {
     const [adminPort = 0] = await enableAdminServers(alone);
     const asks = [asker([adminPort]), asker(await enableAdminServers(three))] as const;
@@ -169,14 +166,14 @@ async function play(kind: ServerKind): Promise<Report> {
     const stats = await asks[0](1, "stats");
     await alone.stop();
     await three.start(kind);
-    const leads = await three.leader();
+    const leads = await three.whenLed();
     const follows = three.ids.find((id) => id !== leads)!;
     const ids = [leads, follows];
     const [leader, follower] = (await load(three, asks[1], ids)) as [Counted, Counted];
     return { monitor: { standalone, leader, follower }, snapshots, connections, stats };
   } finally {
-    await alone.remove();
-    await three.remove();
+    await alone.dispose();
+    await three.dispose();
   }
 }
 

@@ -6,8 +6,9 @@ import { afterAll, describe, expect, test } from "vitest";
 import type { EnsembleClient } from "../../src/client/index.ts";
 import { connect } from "../support/strict-client.ts";
 import { askFourLetterWord } from "../support/clients/four-letter-word.ts";
-import { ServerGroup } from "../support/ensemble/server-group.ts";
-import type { ServerKind } from "../support/ensemble/server-group.ts";
+import { layOutSteady } from "../support/ensemble/presets.ts";
+import type { Program } from "../support/ensemble/programs.ts";
+import type { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 
 const WORDS = [
   ...["conf", "cons", "crst", "dirs", "dump", "envi", "gtmk", "hash", "isro", "mntr", "ruok"],
@@ -55,9 +56,9 @@ async function openClients(address: string): Promise<EnsembleClient[]> {
 }
 
 /** Returns the answers to all words while two clients have nodes and watches on the server. */
-async function askAll(group: ServerGroup, id: number): Promise<Map<string, string>> {
+async function askAll(group: TestEnsemble, id: number): Promise<Map<string, string>> {
   const { ports } = group.member(id);
-  const clients = await openClients(group.addressOf(id));
+  const clients = await openClients(group.connectString(id));
   // Digests are recorded every 128 transactions.
   const writes = Array.from({ length: 140 }, (_, index) => index);
   await Promise.all(writes.map((index) => clients[0]!.setData("/zookeeper/quota", String(index))));
@@ -71,7 +72,7 @@ async function askAll(group: ServerGroup, id: number): Promise<Map<string, strin
   return answers;
 }
 
-async function askWithoutQuorum(group: ServerGroup, id: number): Promise<Map<string, string>> {
+async function askWithoutQuorum(group: TestEnsemble, id: number): Promise<Map<string, string>> {
   const answers = new Map<string, string>();
   const { ports } = group.member(id);
   for (const word of WORDS) {
@@ -97,11 +98,11 @@ function compare(apache: Map<string, string>, ensemble: Map<string, string>): vo
   }
 }
 
-const groups: ServerGroup[] = [];
+const groups: TestEnsemble[] = [];
 
-async function startGroup(kind: ServerKind, count: number, whitelist = "*"): Promise<ServerGroup> {
+async function startGroup(kind: Program, count: number, whitelist = "*"): Promise<TestEnsemble> {
   const config = { "4lw.commands.whitelist": whitelist };
-  const group = await ServerGroup.layOut(count, config);
+  const group = await layOutSteady(count, config);
   groups.push(group);
   await group.start(kind);
   return group;
@@ -136,7 +137,7 @@ function expectGauges(names: readonly string[], ...answers: readonly Map<string,
 
 describe("Ensemble's and ZooKeeper's answers to four-letter words", () => {
   afterAll(async () => {
-    for (const group of groups) await group.remove();
+    for (const group of groups) await group.dispose();
   });
 
   test("are the same on a standalone server", async () => {
@@ -148,7 +149,7 @@ describe("Ensemble's and ZooKeeper's answers to four-letter words", () => {
 
   test("are the same in an ensemble of three, with and without a quorum", async () => {
     const [apache, ensemble] = [await startGroup("apache", 3), await startGroup("ensemble", 3)];
-    const leaders = [await apache.leader(), await ensemble.leader()] as const;
+    const leaders = [await apache.whenLed(), await ensemble.whenLed()] as const;
     const leading = [await askAll(apache, leaders[0]), await askAll(ensemble, leaders[1])] as const;
     compare(...leading);
     expectGauges([...GAUGES, ...LEADER_GAUGES], ...leading);

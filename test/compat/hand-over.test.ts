@@ -9,24 +9,25 @@ import { askAdminJson, enableAdminServers } from "../support/clients/admin-clien
 import { installApacheZooKeeper } from "../support/installs/apache-zookeeper.ts";
 import { expectSameTrees } from "../support/checks/mixed-use.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
-import { ServerGroup } from "../support/ensemble/server-group.ts";
+import { layOutSteady } from "../support/ensemble/presets.ts";
+import type { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 import { superUser } from "../support/checks/tree-dump.ts";
 
 const APACHE = [1, 2];
 const OURS = 3;
 
 await describeWithPeers("A leader of ours among Apache's", [installApacheZooKeeper], () => {
-  let group: ServerGroup;
+  let group: TestEnsemble;
   let adminPort: number;
 
   beforeAll(async () => {
-    group = await ServerGroup.layOut(3, superUser.config);
+    group = await layOutSteady(3, superUser.config);
     adminPort = (await enableAdminServers(group))[OURS - 1] ?? 0;
     await Promise.all([group.start("ensemble", [OURS]), group.start("apache", APACHE)]);
   });
 
   afterAll(async () => {
-    await group.remove();
+    await group.dispose();
   });
 
   const transfer = (query = ""): Promise<Record<string, unknown>> =>
@@ -37,27 +38,27 @@ await describeWithPeers("A leader of ours among Apache's", [installApacheZooKeep
 
   /** Makes the Ensemble server the leader. Restarts the ZooKeeper leader if there is one. */
   async function lead(): Promise<void> {
-    const leader = await group.leader();
+    const leader = await group.whenLed();
     if (leader === OURS) return;
     // The highest id wins only among servers with the same history.
     await expectSameTrees(group, group.ids);
     await group.stop([leader]);
-    await group.untilServing(group.ids.filter((id) => id !== leader));
+    await group.whenServing(group.ids.filter((id) => id !== leader));
     await group.start("apache", [leader]);
-    expect(await group.leader()).toBe(OURS);
+    expect(await group.whenLed()).toBe(OURS);
   }
 
   async function expectHealth(): Promise<void> {
-    await group.untilServing(group.ids);
+    await group.whenServing(group.ids);
     await expectSameTrees(group, group.ids);
     for (const id of APACHE) {
-      expect(await group.log("apache", id)).not.toMatch(/unknown packet|unexpected packet/iu);
+      expect(group.logText(id, "apache")).not.toMatch(/unknown packet|unexpected packet/iu);
     }
   }
 
   test("hands over to a ZooKeeper server under load without losing an acknowledged write", async () => {
     await lead();
-    const client = await connect(group.connectString, { sessionTimeoutMs: 10_000 });
+    const client = await connect(group.connectString(), { sessionTimeoutMs: 10_000 });
     await client.create("/resigning");
     let isOver = false;
     const acknowledged: string[] = [];
@@ -71,7 +72,7 @@ await describeWithPeers("A leader of ours among Apache's", [installApacheZooKeep
     const answer = await transfer();
     // ZooKeeper servers elect by themselves, and do not wait long for a slow one.
     expect(answer).toMatchObject({ error: null, leader_id: expect.toBeOneOf(APACHE) });
-    expect(await group.leader()).toBe(answer["leader_id"]);
+    expect(await group.whenLed()).toBe(answer["leader_id"]);
     const before = acknowledged.length;
     await expect.poll(() => acknowledged.length, { timeout: 20_000 }).toBeGreaterThan(before + 20);
     isOver = true;
@@ -86,7 +87,7 @@ await describeWithPeers("A leader of ours among Apache's", [installApacheZooKeep
   test("leaves the leadership to a ZooKeeper server when it stops", async () => {
     await lead();
     await group.stop([OURS]);
-    expect(APACHE).toContain(await group.leader());
+    expect(APACHE).toContain(await group.whenLed());
     await group.start("ensemble", [OURS]);
     await expectHealth();
   });

@@ -7,26 +7,27 @@ import { connect } from "../support/strict-client.ts";
 import { installApacheZooKeeper } from "../support/installs/apache-zookeeper.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
 import { runAdopt } from "./support/run-adopt.ts";
-import { ServerGroup } from "../support/ensemble/server-group.ts";
+import { layOutSteady } from "../support/ensemble/presets.ts";
+import type { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 import { superUser } from "../support/checks/tree-dump.ts";
 import type { ZooCfg } from "../support/ensemble/member-layout.ts";
 
 const never = new AbortController().signal;
 
-async function startGroup(count: number, config: ZooCfg = {}): Promise<ServerGroup> {
-  const group = await ServerGroup.layOut(count, { ...superUser.config, ...config });
-  onTestFinished(() => group.remove());
+async function startGroup(count: number, config: ZooCfg = {}): Promise<TestEnsemble> {
+  const group = await layOutSteady(count, { ...superUser.config, ...config });
+  onTestFinished(() => group.dispose());
   await group.start("apache");
   return group;
 }
 
-function read(group: ServerGroup, ids = group.ids, credentials: string | null = superUser.auth) {
-  const servers = ids.map((id) => group.addressOf(id));
+function read(group: TestEnsemble, ids = group.ids, credentials: string | null = superUser.auth) {
+  const servers = ids.map((id) => group.connectString(id));
   return new NetworkMemberAccess().readImport({ servers, credentials }, never);
 }
 
-async function configOf(group: ServerGroup): Promise<string> {
-  const client = await connect(group.addressOf(1));
+async function configOf(group: TestEnsemble): Promise<string> {
+  const client = await connect(group.connectString(1));
   const { text } = await client.getConfig();
   await client.close();
   return text;
@@ -41,7 +42,7 @@ await describeWithPeers("Apache servers that are to be imported", [installApache
         kind: "servers",
         servers: group.members.map(({ id, ports: { quorum, election } }) => ({
           sid: id,
-          address: group.addressOf(id),
+          address: group.connectString(id),
           line: expect.stringContaining(
             `server.${id}=127.0.0.1:${quorum}:${election}:participant`,
           ) as string,
@@ -52,7 +53,7 @@ await describeWithPeers("Apache servers that are to be imported", [installApache
       }
       expect(await read(group, [1, 2])).toMatchObject({ reason: "ServersUnlisted" });
       // The lines of these servers have no client ports, so the others cannot be found.
-      const { blockers, stdout, stderr } = await runAdopt(group.addressOf(1));
+      const { blockers, stdout, stderr } = await runAdopt(group.connectString(1));
       expect(blockers).toEqual(["ServersUnlisted", "ServersUnlisted", "Loopback"]);
       expect(stdout).toContain("tickTime: '500'");
       expect(stdout).not.toContain("extendedTypesEnabled");
@@ -61,7 +62,7 @@ await describeWithPeers("Apache servers that are to be imported", [installApache
       expect(await configOf(group)).toBe(before);
       await group.kill([3]);
       expect(await read(group)).toMatchObject({ reason: "ServersUnreachable" });
-      expect((await runAdopt(group.connectString)).blockers).toEqual([
+      expect((await runAdopt(group.connectString())).blockers).toEqual([
         "ServersUnreachable",
         "Loopback",
       ]);
@@ -71,7 +72,7 @@ await describeWithPeers("Apache servers that are to be imported", [installApache
   test("an ensemble that does not allow reconfiguration is refused as ReconfigDisabled", async () => {
     const group = await startGroup(2, { extendedTypesEnabled: true });
     expect(await read(group)).toMatchObject({ reason: "ReconfigDisabled" });
-    const { blockers, stdout, stderr } = await runAdopt(group.connectString);
+    const { blockers, stdout, stderr } = await runAdopt(group.connectString());
     expect(blockers).toEqual(["ReconfigDisabled", "Loopback"]);
     expect(stderr).toContain("reconfigEnabled=true: set it and restart them");
     expect(stdout).toContain("replicas: 3");
@@ -81,7 +82,7 @@ await describeWithPeers("Apache servers that are to be imported", [installApache
   test("a standalone server is refused as NotAnEnsemble", async () => {
     const group = await startGroup(1, { reconfigEnabled: true });
     expect(await read(group)).toMatchObject({ reason: "NotAnEnsemble" });
-    expect(await runAdopt(group.connectString)).toMatchObject({
+    expect(await runAdopt(group.connectString())).toMatchObject({
       status: 1,
       blockers: ["NotAnEnsemble"],
     });

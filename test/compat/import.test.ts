@@ -9,7 +9,9 @@ import path from "node:path";
 import { load as loadYaml } from "js-yaml";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { parseEnsemble } from "../../src/operator/index.ts";
-import { dumpTree } from "../integration/support/tree-dump.ts";
+import { dumpTree } from "../support/checks/tree-dump.ts";
+import { layOutSteady } from "../support/ensemble/presets.ts";
+import type { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 import { Workload } from "../integration/support/workload.ts";
 import { findViolations } from "../integration/support/write-history.ts";
 import { findSecrets } from "../support/secrets/find-secrets.ts";
@@ -21,14 +23,13 @@ import { findFreePorts } from "../support/processes/ports.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
 import { Resident, untouched } from "./support/resident.ts";
 import { runAdopt } from "./support/run-adopt.ts";
-import { ServerGroup } from "../support/ensemble/server-group.ts";
 import { superUser } from "../support/checks/tree-dump.ts";
 
 const OLD = [1, 2, 3];
 const NEW = [4, 5, 6];
 
 await describeWithPeers("An import by the operator", [installApacheZooKeeper, installKazoo], () => {
-  let group: ServerGroup;
+  let group: TestEnsemble;
   let operator: LoopbackOperator;
   let load: Workload;
   let resident: Resident;
@@ -38,7 +39,7 @@ await describeWithPeers("An import by the operator", [installApacheZooKeeper, in
   beforeAll(async () => {
     const config = { reconfigEnabled: true, snapCount: 77_000, ...superUser.config };
     const jvmFlags = ["-Djute.maxbuffer=2000000", "-Dzookeeper.extendedTypesEnabled=true"];
-    group = await ServerGroup.layOut(3, config, { jvmFlags });
+    group = await layOutSteady(3, config, { jvmFlags });
     adminPorts = await findFreePorts(3);
     for (const [index, { zooCfgPath }] of group.members.entries()) {
       const place = `admin.serverAddress=127.0.0.1\nadmin.serverPort=${adminPorts[index]!}\n`;
@@ -46,7 +47,9 @@ await describeWithPeers("An import by the operator", [installApacheZooKeeper, in
     }
     await group.start("apache");
     operator = await LoopbackOperator.start();
-    const all = [group.connectString, ...NEW.map((sid) => operator.pods.addressOf(sid))].join(",");
+    const all = [group.connectString(), ...NEW.map((sid) => operator.pods.addressOf(sid))].join(
+      ",",
+    );
     load = await Workload.start(all, "/load");
     resident = await Resident.start(all);
   });
@@ -54,7 +57,7 @@ await describeWithPeers("An import by the operator", [installApacheZooKeeper, in
   afterAll(async () => {
     resident.kill();
     await operator.close();
-    await group.remove();
+    await group.dispose();
   });
 
   const want = (takeOver: boolean): void => {
@@ -69,13 +72,13 @@ await describeWithPeers("An import by the operator", [installApacheZooKeeper, in
     const authFile = path.join(group.member(1).folder, "login");
     await writeFile(authFile, `digest:${superUser.auth}\n`);
     const flags = ["--name", "zk", "--auth-file", authFile, "--admin-port", adminPorts.join(",")];
-    const { status, stdout, stderr, blockers } = await runAdopt(group.connectString, ...flags);
+    const { status, stdout, stderr, blockers } = await runAdopt(group.connectString(), ...flags);
     // Real pods could not reach these servers. The processes of this test can.
     expect({ status, blockers }).toEqual({ status: 1, blockers: ["Loopback"] });
     const { spec } = parseEnsemble(stdout, "the output");
     expect(spec.replicas).toBe(3);
     expect(spec.bootstrap.import).toEqual({
-      servers: OLD.map((id) => group.addressOf(id)),
+      servers: OLD.map((id) => group.connectString(id)),
       authSecretName: "zk-import",
       takeOver: false,
     });
@@ -93,7 +96,7 @@ await describeWithPeers("An import by the operator", [installApacheZooKeeper, in
   test("new members join the old ensemble without a vote", async () => {
     want(false);
     await operator.until("Imported", "False/Joined");
-    expect(await votersOf(group.addressOf(1))).toEqual(OLD);
+    expect(await votersOf(group.connectString(1))).toEqual(OLD);
     for (const sid of NEW) expect(await votersOf(operator.pods.addressOf(sid))).toEqual(OLD);
     await load.progress(50);
     expect(operator.status).toMatchObject({

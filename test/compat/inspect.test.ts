@@ -12,7 +12,8 @@ import { busyTreeConfig, writeRound } from "./support/busy-tree.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
 import { runCommand } from "../support/processes/run-command.ts";
 import { inspect } from "../support/checks/same-state.ts";
-import { ServerGroup } from "../support/ensemble/server-group.ts";
+import { layOutSteady } from "../support/ensemble/presets.ts";
+import type { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 
 async function runTool(className: string, args: readonly string[]): Promise<string> {
   const { classPath } = await installApacheZooKeeper();
@@ -29,18 +30,18 @@ async function runTool(className: string, args: readonly string[]): Promise<stri
 }
 
 await describeWithPeers("inspect and ZooKeeper's tools", [installApacheZooKeeper], () => {
-  let group: ServerGroup;
+  let group: TestEnsemble;
 
   afterEach(async () => {
-    await group.remove();
+    await group.dispose();
   });
 
   test.each(["apache", "ensemble"] as const)(
     "return the same counts for files of %s",
     async (kind) => {
-      group = await ServerGroup.layOut(1, { ...busyTreeConfig, snapCount: 60 });
+      group = await layOutSteady(1, { ...busyTreeConfig, snapCount: 60 });
       await group.start(kind);
-      await writeRound(group.addressOf(1), 1);
+      await writeRound(group.connectString(1), 1);
       await group.stop();
       await removeUnfinishedSnapshot(group, 1);
       const folder = join(group.member(1).dataFolder, "version-2");

@@ -9,7 +9,8 @@ import { installApacheZooKeeper, runZkCliCommands } from "../support/installs/ap
 import type { ZkCliOutput } from "../support/installs/apache-zookeeper.ts";
 import { installJavaCompiler, startJavaProgram } from "./support/java-program.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
-import { ServerGroup } from "../support/ensemble/server-group.ts";
+import { layOutSteady } from "../support/ensemble/presets.ts";
+import type { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 
 const clientCheck = fileURLToPath(new URL("java/ClientCheck.java", import.meta.url));
 
@@ -66,31 +67,31 @@ const session: readonly (readonly [command: string, output?: string])[] = [
 ];
 
 await describeWithPeers("Java clients on our servers", [installApacheZooKeeper], () => {
-  let ours: ServerGroup;
+  let ours: TestEnsemble;
 
   beforeAll(async () => {
-    ours = await ServerGroup.layOut(3);
+    ours = await layOutSteady(3);
     await ours.start("ensemble");
   });
 
   afterAll(async () => {
-    await ours.remove();
+    await ours.dispose();
   });
 
   describe("zkCli", () => {
     let outputs: { ours: ZkCliOutput; apache: ZkCliOutput };
 
     beforeAll(async () => {
-      const reference = await ServerGroup.layOut(1);
+      const reference = await layOutSteady(1);
       try {
         await reference.start("apache");
         const commands = session.map(([command]) => command);
         outputs = {
-          ours: await runZkCliCommands(ours.connectString, commands),
-          apache: await runZkCliCommands(reference.connectString, commands),
+          ours: await runZkCliCommands(ours.connectString(), commands),
+          apache: await runZkCliCommands(reference.connectString(), commands),
         };
       } finally {
-        await reference.remove();
+        await reference.dispose();
       }
     });
 
@@ -118,7 +119,7 @@ await describeWithPeers("Java clients on our servers", [installApacheZooKeeper],
     });
 
     test("leaves no ephemeral node behind", async () => {
-      const { outputs: after } = await runZkCliCommands(ours.connectString, ["ls -R /"]);
+      const { outputs: after } = await runZkCliCommands(ours.connectString(), ["ls -R /"]);
       expect(after[0]?.split("\n")).not.toContain("/a/es-0000000002");
     });
   });
@@ -128,19 +129,19 @@ await describeWithPeers(
   "The Apache client API",
   [installApacheZooKeeper, installJavaCompiler],
   () => {
-    let ours: ServerGroup;
+    let ours: TestEnsemble;
 
     beforeAll(async () => {
-      ours = await ServerGroup.layOut(3);
+      ours = await layOutSteady(3);
       await ours.start("ensemble");
     });
 
     afterAll(async () => {
-      await ours.remove();
+      await ours.dispose();
     });
 
     test("works on Ensemble servers, also after kill -9 of the server that it is connected to", async () => {
-      const program = await startJavaProgram(clientCheck, [ours.connectString]);
+      const program = await startJavaProgram(clientCheck, [ours.connectString()]);
       try {
         const [, port] = await program.output(/^on port (\d+)$/mu);
         const member = ours.members.find(({ ports }) => ports.client === Number(port));

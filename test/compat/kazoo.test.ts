@@ -6,25 +6,26 @@ import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { installKazoo, runKazooFile } from "./support/kazoo.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
-import { ServerGroup } from "../support/ensemble/server-group.ts";
+import { layOutSteady } from "../support/ensemble/presets.ts";
+import type { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 
 const checks = fileURLToPath(new URL("kazoo/checks.py", import.meta.url));
 
 await describeWithPeers("kazoo on our servers", [installKazoo], () => {
-  let group: ServerGroup;
+  let group: TestEnsemble;
 
   const check = async (name: string, ...args: string[]): Promise<void> => {
-    const { stdout, stderr } = await runKazooFile(checks, [name, group.connectString, ...args]);
+    const { stdout, stderr } = await runKazooFile(checks, [name, group.connectString(), ...args]);
     expect(stdout, stderr).toBe("passed\n");
   };
 
   beforeAll(async () => {
-    group = await ServerGroup.layOut(3);
+    group = await layOutSteady(3);
     await group.start("ensemble");
   });
 
   afterAll(async () => {
-    await group.remove();
+    await group.dispose();
   });
 
   test("create, read, change, list and delete nodes", () => check("crud"));
@@ -40,7 +41,7 @@ await describeWithPeers("kazoo on our servers", [installKazoo], () => {
   test("a silent client's session expires", () => check("expiry"));
 
   test("sessions, locks and writes outlive kill -9 of the leader", async () => {
-    const leader = await group.leader();
+    const leader = await group.whenLed();
     await check("leader_loss", String(group.process(leader).pid));
     await group.process(leader).exited;
     await group.start("ensemble", [leader]);

@@ -13,14 +13,13 @@ import { nodeTransport } from "../../src/client/transport-node.ts";
 import { TicketSource } from "../../src/kerberos/index.ts";
 import { nullLogger } from "../../src/observe/index.ts";
 import { kdcThat } from "../kerberos/support/fake-kdc.ts";
-import { installApacheZooKeeper, startApacheServer } from "../support/installs/apache-zookeeper.ts";
-import { startEnsembleServer } from "../support/ensemble/ensemble-server.ts";
+import { installApacheZooKeeper } from "../support/installs/apache-zookeeper.ts";
+import { startStock } from "../support/ensemble/presets.ts";
+import type { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 import { installJavaCompiler, startJavaProgram } from "./support/java-program.ts";
 import { installKerberosKazoo } from "./support/kazoo.ts";
 import { TestKdc, requireKdc } from "./support/kdc.ts";
-import { layOutEnsemble } from "../support/ensemble/member-layout.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
-import type { ServerProcess } from "../support/processes/server-process.ts";
 import { ENTRY_POINT } from "../support/entry-point.ts";
 
 const accessCheck = fileURLToPath(new URL("java/AccessCheck.java", import.meta.url));
@@ -36,12 +35,12 @@ const config = {
 
 type Login = Omit<KerberosLogin, "mechanism">;
 const KINDS = ["ensemble", "apache"] as const;
-const servers = new Map<string, ServerProcess>();
+const servers = new Map<string, TestEnsemble>();
 let kdc: TestKdc;
 let alice: string;
 
 function addressOf(kind: string): string {
-  return `127.0.0.1:${servers.get(kind)!.clientPort}`;
+  return servers.get(kind)!.connectString();
 }
 
 /** Returns the Java properties for a login with a keytab. */
@@ -113,15 +112,12 @@ await describeWithPeers("Kerberos", installers, () => {
     const flags = javaProperties("Server", principal, keytab).map((property) => `-D${property}`);
     const jvmFlags = ["-Xmx128m", "-XX:TieredStopAtLevel=1", ...flags];
     for (const kind of KINDS) {
-      const [member] = await layOutEnsemble(1, { baseFolder: kdc.file(kind), config });
-      const { folder, zooCfgPath } = member!;
-      const startServer = kind === "apache" ? startApacheServer : startEnsembleServer;
-      servers.set(kind, await startServer({ folder, zooCfgPath, jvmFlags }));
+      servers.set(kind, await startStock(kind, 1, config, { jvmFlags }));
     }
   });
 
   afterAll(async () => {
-    await Promise.all([kdc.stop(), ...[...servers.values()].map((server) => server.kill())]);
+    await Promise.all([kdc.stop(), ...[...servers.values()].map((server) => server.dispose())]);
     rmSync(kdc.file("."), { recursive: true, force: true });
   });
 

@@ -6,7 +6,10 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { dumpTree } from "../integration/support/tree-dump.ts";
+import { complaintsOf } from "../support/checks/complaints.ts";
+import { dumpTree } from "../support/checks/tree-dump.ts";
+import { layOutSteady } from "../support/ensemble/presets.ts";
+import type { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 import { Workload } from "../integration/support/workload.ts";
 import { findViolations } from "../integration/support/write-history.ts";
 import { installApacheZooKeeper } from "../support/installs/apache-zookeeper.ts";
@@ -17,7 +20,6 @@ import { MigrationPage } from "./support/migration-page.ts";
 import { expectSameTrees } from "../support/checks/mixed-use.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
 import { Resident, untouched } from "./support/resident.ts";
-import { ServerGroup } from "../support/ensemble/server-group.ts";
 import { superUser } from "../support/checks/tree-dump.ts";
 
 const [OLD, NEW, NEXT] = [
@@ -30,24 +32,24 @@ await describeWithPeers(
   "Migration by reconfiguration",
   [installApacheZooKeeper, installKazoo],
   () => {
-    let group: ServerGroup;
+    let group: TestEnsemble;
     let page: MigrationPage;
     let load: Workload;
     let resident: Resident;
 
     beforeAll(async () => {
-      group = await ServerGroup.layOut(9);
+      group = await layOutSteady(9);
       for (const { id } of group.members) await writeConfig(group, id);
       await group.start("apache", OLD);
       page = await MigrationPage.open(group, OLD);
-      load = await Workload.start(group.connectString, "/load", { perBatch: 1 });
-      resident = await Resident.start(group.connectString);
+      load = await Workload.start(group.connectString(), "/load", { perBatch: 1 });
+      resident = await Resident.start(group.connectString());
     });
 
     afterAll(async () => {
       resident.kill();
       page.close();
-      await group.remove();
+      await group.dispose();
     });
 
     const expectServers = async (ids: readonly number[]): Promise<void> => {
@@ -72,9 +74,9 @@ await describeWithPeers(
     test("no client has lost a write, its session, a lock or a watch", async () => {
       expect(await resident.finish()).toMatchObject(untouched);
       const history = await load.finish();
-      expect(findViolations(history, await dumpTree(group.addressOf(NEXT[0]!)))).toEqual([]);
+      expect(findViolations(history, await dumpTree(group.connectString(NEXT[0]!)))).toEqual([]);
       await expectSameTrees(group, NEXT);
-      expect(await group.complaints(["ensemble"])).toEqual([]);
+      expect(complaintsOf(group, ["ensemble"])).toEqual([]);
     });
   },
 );
@@ -83,7 +85,7 @@ await describeWithPeers(
  * Writes a server's `zoo.cfg`. The first servers know each other from this file. A server that
  * joins later gets the members from the commands of the page.
  */
-async function writeConfig(group: ServerGroup, id: number): Promise<void> {
+async function writeConfig(group: TestEnsemble, id: number): Promise<void> {
   const { folder, dataFolder, ports, zooCfgPath } = group.member(id);
   const config: ZooCfg = {
     tickTime: 500,

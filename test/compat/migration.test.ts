@@ -4,7 +4,10 @@
  * and no lock changes hands. All members find the same digests throughout.
  */
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { dumpTree } from "../integration/support/tree-dump.ts";
+import { complaintsOf } from "../support/checks/complaints.ts";
+import { dumpTree } from "../support/checks/tree-dump.ts";
+import { layOutSteady } from "../support/ensemble/presets.ts";
+import type { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 import { Workload } from "../integration/support/workload.ts";
 import { findViolations } from "../integration/support/write-history.ts";
 import { installApacheZooKeeper } from "../support/installs/apache-zookeeper.ts";
@@ -14,28 +17,27 @@ import { expectSameTrees } from "../support/checks/mixed-use.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
 import { Resident, untouched } from "./support/resident.ts";
 import { killAndCompareDisks } from "../support/checks/same-state.ts";
-import { ServerGroup } from "../support/ensemble/server-group.ts";
 import { superUser } from "../support/checks/tree-dump.ts";
 
 await describeWithPeers("Migration in place", [installApacheZooKeeper, installKazoo], () => {
-  let group: ServerGroup;
+  let group: TestEnsemble;
   let page: MigrationPage;
   let load: Workload;
   let resident: Resident;
 
   beforeAll(async () => {
     const config = { ...superUser.config, reconfigEnabled: true, maxSessionTimeout: 20_000 };
-    group = await ServerGroup.layOut(3, config);
+    group = await layOutSteady(3, config);
     await group.start("apache");
     page = await MigrationPage.open(group);
-    load = await Workload.start(group.connectString, "/load", { perBatch: 1 });
-    resident = await Resident.start(group.connectString);
+    load = await Workload.start(group.connectString(), "/load", { perBatch: 1 });
+    resident = await Resident.start(group.connectString());
   });
 
   afterAll(async () => {
     resident.kill();
     page.close();
-    await group.remove();
+    await group.dispose();
   });
 
   test("the documented checks report no trouble", async () => {
@@ -61,12 +63,12 @@ await describeWithPeers("Migration in place", [installApacheZooKeeper, installKa
   test("no client has lost a write, its session, a lock or a watch", async () => {
     expect(await resident.finish()).toMatchObject(untouched);
     const history = await load.finish();
-    expect(findViolations(history, await dumpTree(group.addressOf(1)))).toEqual([]);
+    expect(findViolations(history, await dumpTree(group.connectString(1)))).toEqual([]);
     await expectSameTrees(group, group.ids);
   });
 
   test("all disks hold the same state, and no Ensemble server has logged an error", async () => {
     await killAndCompareDisks(group);
-    expect(await group.complaints(["ensemble"])).toEqual([]);
+    expect(complaintsOf(group, ["ensemble"])).toEqual([]);
   });
 });

@@ -7,10 +7,9 @@ import {
   soon,
   startMirror,
 } from "../integration/support/mirror-site.ts";
-import { temporaryFolder } from "../support/temporary-folder.ts";
-import { installApacheZooKeeper, startApacheServer } from "../support/installs/apache-zookeeper.ts";
-import { connectStringOf, layOutEnsemble } from "../support/ensemble/member-layout.ts";
+import { installApacheZooKeeper } from "../support/installs/apache-zookeeper.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
+import { startStock } from "../support/ensemble/presets.ts";
 
 const lines = ["3.6", "3.9"] as const;
 const cases = lines.flatMap((line) => ["source", "target"].map((role) => ({ line, role })));
@@ -18,13 +17,9 @@ const installs = lines.map((line) => () => installApacheZooKeeper(line));
 
 await describeWithPeers("A mirror", installs, () => {
   test.each(cases)("with ZooKeeper $line as the $role", async ({ line, role }) => {
-    const members = await layOutEnsemble(1, { baseFolder: temporaryFolder() });
-    const { folder, zooCfgPath } = members[0]!;
-    const apache = await startApacheServer({ folder, zooCfgPath, line });
-    onTestFinished(async () => {
-      await apache.stop();
-    });
-    const [theirs, ours] = [await Site.at(connectStringOf(members)), await Site.start()];
+    const apache = await startStock(line === "3.9" ? "apache" : `apache-${line}`, 1);
+    onTestFinished(() => apache.dispose());
+    const [theirs, ours] = [await Site.at(apache.connectString()), await Site.start()];
     const [east, west] = role === "source" ? [theirs, ours] : [ours, theirs];
     await east.create({ "/app/a/b": "1", "/app/c": "2", "/app/d": "3" });
     await east.client.create("/app/box", "", { mode: "container" });

@@ -5,8 +5,12 @@
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { dumpTree, formatDump } from "../integration/support/tree-dump.ts";
-import type { TreeDump } from "../integration/support/tree-dump.ts";
+import { complaintsOf } from "../support/checks/complaints.ts";
+import { dumpTree, formatDump } from "../support/checks/tree-dump.ts";
+import type { TreeDump } from "../support/checks/tree-dump.ts";
+import { layOutSteady } from "../support/ensemble/presets.ts";
+import type { Program } from "../support/ensemble/programs.ts";
+import type { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 import { Workload } from "../integration/support/workload.ts";
 import { findViolations } from "../integration/support/write-history.ts";
 import { installApacheZooKeeper } from "../support/installs/apache-zookeeper.ts";
@@ -16,10 +20,8 @@ import {
   killAndCompareDisks,
   untilLevel,
 } from "../support/checks/same-state.ts";
-import { ServerGroup } from "../support/ensemble/server-group.ts";
-import type { ServerKind } from "../support/ensemble/server-group.ts";
 
-const kinds: readonly ServerKind[] = ["apache", "ensemble", "apache-3.8", "apache", "ensemble"];
+const kinds: readonly Program[] = ["apache", "ensemble", "apache-3.8", "apache", "ensemble"];
 /** Milliseconds of load under each leader. */
 const REIGN_MS = 1000;
 /**
@@ -31,24 +33,24 @@ const ROUNDS_MAX = 24;
 const installers = (["3.9", "3.8"] as const).map((line) => () => installApacheZooKeeper(line));
 
 await describeWithPeers("Five voters of Apache's and ours under load", installers, () => {
-  let group: ServerGroup;
+  let group: TestEnsemble;
 
   beforeAll(async () => {
-    group = await ServerGroup.layOut(5, { snapCount: 1000 });
-    for (const id of group.ids) await group.launch(kindOf(id), id);
-    await group.untilServing();
+    group = await layOutSteady(5, { snapCount: 1000 });
+    for (const id of group.ids) await group.startServer(id, { program: kindOf(id) });
+    await group.whenServing();
   });
 
   afterAll(async () => {
-    await group.remove();
+    await group.dispose();
   });
 
-  const kindOf = (id: number): ServerKind => kinds[id - 1] ?? "apache";
+  const kindOf = (id: number): Program => kinds[id - 1] ?? "apache";
 
   const isOurs = (id: number): boolean => kindOf(id) === "ensemble";
 
   test("keep all acknowledged writes while one leader after the other is killed", async () => {
-    const load = await Workload.start(group.connectString, "/load");
+    const load = await Workload.start(group.connectString(), "/load");
     const killed: number[] = [];
     const isEnough = (): boolean => {
       const ours = killed.filter(isOurs).length;
@@ -57,18 +59,18 @@ await describeWithPeers("Five voters of Apache's and ours under load", installer
     while (!isEnough() && killed.length < ROUNDS_MAX) {
       await load.progress(5);
       await sleep(REIGN_MS);
-      const leader = await group.leader();
+      const leader = await group.whenLed();
       await group.kill([leader]);
       killed.push(leader);
-      await group.leader();
-      await group.launch(kindOf(leader), leader);
-      await group.untilServing();
+      await group.whenLed();
+      await group.startServer(leader, { program: kindOf(leader) });
+      await group.whenServing();
     }
     expect(isEnough(), `leaders that were killed: ${killed.join(", ")}`).toBe(true);
     await load.progress(20);
     const history = await load.finish();
     const [first, ...others] = await Promise.all(
-      group.ids.map((id) => dumpTree(group.addressOf(id))),
+      group.ids.map((id) => dumpTree(group.connectString(id))),
     );
     expect(findViolations(history, first!)).toEqual([]);
     for (const other of others) {
@@ -80,7 +82,7 @@ await describeWithPeers("Five voters of Apache's and ours under load", installer
     await untilLevel(group, group.ids);
     await expectSameDigests(group, group.ids);
     await killAndCompareDisks(group);
-    expect(await group.complaints(["ensemble"])).toEqual([]);
+    expect(complaintsOf(group, ["ensemble"])).toEqual([]);
   });
 });
 

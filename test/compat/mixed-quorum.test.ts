@@ -16,9 +16,11 @@ import { connectTo, moveSession, useAll } from "../support/checks/mixed-use.ts";
 import { RawSession } from "../support/clients/raw-session.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
 import { killAndCompareDisks, untilSameDisks } from "../support/checks/same-state.ts";
-import { ServerGroup } from "../support/ensemble/server-group.ts";
-import type { ServerKind } from "../support/ensemble/server-group.ts";
-import { dumpTree, superUser } from "../support/checks/tree-dump.ts";
+import { complaintsOf } from "../support/checks/complaints.ts";
+import { layOutSteady } from "../support/ensemble/presets.ts";
+import type { Program } from "../support/ensemble/programs.ts";
+import type { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
+import { dumpFacts, superUser } from "../support/checks/tree-dump.ts";
 
 const APACHE = [1, 2];
 const OURS = 3;
@@ -37,19 +39,19 @@ for (const line of ["3.9", "3.8"] as const) {
   });
 }
 
-function playStory(apache: ServerKind): void {
-  let group: ServerGroup;
+function playStory(apache: Program): void {
+  let group: TestEnsemble;
   let round = 0;
 
   beforeAll(async () => {
     // With -1, a ZooKeeper leader sends its history in memory or else a snapshot, as an Ensemble
     // leader does.
     const config = { ...superUser.config, commitLogCount: 500, snapshotSizeFactor: -1 };
-    group = await ServerGroup.layOut(3, { ...config, maxSessionTimeout: ENDLESS_MS });
+    group = await layOutSteady(3, { ...config, maxSessionTimeout: ENDLESS_MS });
   });
 
   afterAll(async () => {
-    await group.remove();
+    await group.dispose();
   });
 
   const useMembers = (ids: readonly number[]): Promise<void> => {
@@ -57,7 +59,7 @@ function playStory(apache: ServerKind): void {
     return useAll(group, ids, `/round-${round}`);
   };
 
-  const kindOf = (id: number): ServerKind => (id === OURS ? "ensemble" : apache);
+  const kindOf = (id: number): Program => (id === OURS ? "ensemble" : apache);
 
   const connectToId = (id: number): Promise<EnsembleClient> => connectTo(group, id);
 
@@ -67,8 +69,8 @@ function playStory(apache: ServerKind): void {
    * Lets the leader, which must be of `kind`, log a write that no other server gets. Then restarts
    * the other servers without it. Returns the id of the old leader, which stays down.
    */
-  async function leaveUncommitted(kind: ServerKind): Promise<number> {
-    const leader = await group.leader();
+  async function leaveUncommitted(kind: Program): Promise<number> {
+    const leader = await group.whenLed();
     expect(kindOf(leader)).toBe(kind);
     const others = group.ids.filter((id) => id !== leader);
     const port = group.member(leader).ports.client;
@@ -95,10 +97,10 @@ function playStory(apache: ServerKind): void {
   }
 
   /** Starts a member. Returns its log from the start until it serves. */
-  async function logOfStart(kind: ServerKind, id: number): Promise<string> {
-    const before = await group.log(kind, id);
+  async function logOfStart(kind: Program, id: number): Promise<string> {
+    const before = group.logText(id, kind);
     await group.start(kind, [id]);
-    return (await group.log(kind, id)).slice(before.length);
+    return group.logText(id, kind).slice(before.length);
   }
 
   async function writeMany(id: number, parent: string): Promise<void> {
@@ -114,12 +116,12 @@ function playStory(apache: ServerKind): void {
     await group.start(apache, APACHE);
     await useMembers(APACHE);
     await group.start("ensemble", [OURS]);
-    expect(APACHE).toContain(await group.leader());
+    expect(APACHE).toContain(await group.whenLed());
     await useMembers(group.ids);
   });
 
   test("sessions move between the Ensemble server and ZooKeeper's leader and follower", async () => {
-    const leader = await group.leader();
+    const leader = await group.whenLed();
     const follower = APACHE.find((id) => id !== leader) ?? 0;
     await move(leader, OURS);
     await move(OURS, follower);
@@ -144,21 +146,21 @@ function playStory(apache: ServerKind): void {
   });
 
   test("a session survives kill -9 of the ZooKeeper leader, and the Ensemble server leads next", async () => {
-    const client = await connect(group.connectString);
+    const client = await connect(group.connectString());
     await client.create("/held", "", { mode: "ephemeral" });
     // The highest id wins only among servers with the same history.
     await untilSameDisks(group);
-    const leader = await group.leader();
+    const leader = await group.whenLed();
     await group.kill([leader]);
-    expect(await group.leader()).toBe(OURS);
+    expect(await group.whenLed()).toBe(OURS);
     const left = group.ids.filter((id) => id !== leader);
-    await group.untilServing(left);
+    await group.whenServing(left);
     await expect.poll(() => client.state).toBe("connected");
     expect((await client.exists("/held"))?.ephemeralOwner).toBe(client.sessionId);
     await client.close();
     await useMembers(left);
     await group.start(apache, [leader]);
-    expect(await group.leader()).toBe(OURS);
+    expect(await group.whenLed()).toBe(OURS);
     await useMembers(group.ids);
   });
 
@@ -168,7 +170,7 @@ function playStory(apache: ServerKind): void {
     await move(OURS, two);
     await move(one, two);
     const port = group.member(one).ports.client;
-    const busy = await connect(group.addressOf(two), { sessionTimeoutMs: 3000 });
+    const busy = await connect(group.connectString(two), { sessionTimeoutMs: 3000 });
     await busy.create("/busy", "", { mode: "ephemeral" });
     const silent = await RawSession.open({ port, timeoutMs: 3000 });
     // The session expires because neither its server nor the leader hears of it any more.
@@ -197,8 +199,8 @@ function playStory(apache: ServerKind): void {
 
   test("a ZooKeeper server leads after kill -9 of the Ensemble leader, which then follows", async () => {
     await group.kill([OURS]);
-    await group.untilServing(APACHE);
-    expect(APACHE).toContain(await group.leader());
+    await group.whenServing(APACHE);
+    expect(APACHE).toContain(await group.whenLed());
     await useMembers(APACHE);
     await group.start("ensemble", [OURS]);
     await useMembers(group.ids);
@@ -206,7 +208,7 @@ function playStory(apache: ServerKind): void {
 
   test("the Ensemble leader truncates uncommitted writes in a ZooKeeper server's log", async () => {
     const stale = await leaveUncommitted(apache);
-    expect(await group.leader()).toBe(OURS);
+    expect(await group.whenLed()).toBe(OURS);
     await useMembers(group.ids.filter((id) => id !== stale));
     expect(await logOfStart(apache, stale)).toMatch(/Truncating log to get in sync/u);
     await expectCut();
@@ -221,16 +223,16 @@ function playStory(apache: ServerKind): void {
   });
 
   test("all three servers have all their data after kill -9", async () => {
-    const before = await dumpTree(group.addressOf(OURS));
+    const before = await dumpFacts(group.connectString(OURS));
     await killAndCompareDisks(group);
     await Promise.all([group.start("ensemble", [OURS]), group.start(apache, APACHE)]);
-    const after = await dumpTree(group.addressOf(OURS));
+    const after = await dumpFacts(group.connectString(OURS));
     expect(after).toEqual(before);
     await useMembers(group.ids);
   });
 
   test("no server has logged an error, a wrong digest or an unusual warning", async () => {
-    expect(await group.complaints()).toEqual([]);
+    expect(complaintsOf(group)).toEqual([]);
     expect(await unusualWarnings(group)).toEqual([]);
   });
 }

@@ -20,11 +20,13 @@ import { installApacheZooKeeper } from "../support/installs/apache-zookeeper.ts"
 import { connectTo, expectSameTrees, moveSession, useAll } from "../support/checks/mixed-use.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
 import { killAndCompareDisks } from "../support/checks/same-state.ts";
-import { ServerGroup } from "../support/ensemble/server-group.ts";
-import type { ServerKind } from "../support/ensemble/server-group.ts";
+import { complaintsOf } from "../support/checks/complaints.ts";
+import { layOutSteady } from "../support/ensemble/presets.ts";
+import type { Program } from "../support/ensemble/programs.ts";
+import type { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 import { busyTreeConfig, writeRound } from "./support/busy-tree.ts";
 
-const kinds: readonly ServerKind[] = ["apache", "apache-3.8", "ensemble", "apache", "ensemble"];
+const kinds: readonly Program[] = ["apache", "apache-3.8", "ensemble", "apache", "ensemble"];
 const [OURS, APACHE_OBSERVER, OUR_OBSERVER] = [3, 4, 5];
 /** More writes than a leader keeps in memory. */
 const MANY = 700;
@@ -65,12 +67,12 @@ function asApplied(payload: Buffer): Buffer {
 const installers = (["3.9", "3.8"] as const).map((line) => () => installApacheZooKeeper(line));
 
 await describeWithPeers("Voters and observers of Apache 3.8, 3.9 and ours", installers, () => {
-  let group: ServerGroup;
+  let group: TestEnsemble;
   let round = 0;
 
   beforeAll(async () => {
     const look = "znode.container.checkIntervalMs";
-    group = await ServerGroup.layOut(
+    group = await layOutSteady(
       5,
       {
         ...busyTreeConfig,
@@ -85,23 +87,23 @@ await describeWithPeers("Voters and observers of Apache 3.8, 3.9 and ours", inst
   });
 
   afterAll(async () => {
-    await group.remove();
+    await group.dispose();
   });
 
-  const kindOf = (id: number): ServerKind => kinds[id - 1] ?? "apache";
+  const kindOf = (id: number): Program => kinds[id - 1] ?? "apache";
 
   const start = async (...ids: readonly number[]): Promise<void> => {
-    for (const id of ids) await group.launch(kindOf(id), id);
-    await group.untilServing(ids);
+    for (const id of ids) await group.startServer(id, { program: kindOf(id) });
+    await group.whenServing(ids);
   };
 
   /** Runs all kinds of client work through every server, under a leader of `kind`. */
   async function liveUnder(kind: RegExp): Promise<void> {
-    expect(kindOf(await group.leader())).toMatch(kind);
+    expect(kindOf(await group.whenLed())).toMatch(kind);
     round += 1;
     await useAll(group, group.ids, `/use-${round}`);
-    await writeRound(group.addressOf(OURS), 2 * round - 1);
-    await writeRound(group.addressOf(APACHE_OBSERVER), 2 * round);
+    await writeRound(group.connectString(OURS), 2 * round - 1);
+    await writeRound(group.connectString(APACHE_OBSERVER), 2 * round);
     await keepQuota(round);
     await reap(round);
     await moveSession(group, OUR_OBSERVER, APACHE_OBSERVER);
@@ -154,9 +156,9 @@ await describeWithPeers("Voters and observers of Apache 3.8, 3.9 and ours", inst
 
   /** Starts a member that was killed. Its log must show that it caught up by `how`. */
   async function catchUp(id: number, how: "diff" | "snapshot"): Promise<void> {
-    const before = await group.log(kindOf(id), id);
+    const before = group.logText(id, kindOf(id));
     await start(id);
-    const log = (await group.log(kindOf(id), id)).slice(before.length);
+    const log = group.logText(id, kindOf(id)).slice(before.length);
     if (kindOf(id) === "apache") expect(log).toContain(`Getting a ${how} from`);
     else expect(log.includes("History is cut or replaced")).toBe(how === "snapshot");
   }
@@ -207,11 +209,11 @@ await describeWithPeers("Voters and observers of Apache 3.8, 3.9 and ours", inst
   });
 
   test("all servers serve clients under an Ensemble leader", async () => {
-    const leader = await group.leader();
+    const leader = await group.whenLed();
     await group.stop([leader]);
-    expect(await group.leader()).toBe(OURS);
+    expect(await group.whenLed()).toBe(OURS);
     await start(leader);
-    await group.untilServing();
+    await group.whenServing();
     await liveUnder(/ensemble/u);
   });
 
@@ -253,7 +255,7 @@ await describeWithPeers("Voters and observers of Apache 3.8, 3.9 and ours", inst
   });
 
   test("no server has logged an error, and no ZooKeeper server an unusual warning", async () => {
-    expect(await group.complaints()).toEqual([]);
+    expect(complaintsOf(group)).toEqual([]);
     expect(await unusualWarnings(group)).toEqual([]);
   });
 });

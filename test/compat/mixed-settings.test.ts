@@ -11,7 +11,9 @@ import { connectTo, expectSameTrees, useAll } from "../support/checks/mixed-use.
 import { RawSession } from "../support/clients/raw-session.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
 import { killAndCompareDisks } from "../support/checks/same-state.ts";
-import { ServerGroup } from "../support/ensemble/server-group.ts";
+import { complaintsOf } from "../support/checks/complaints.ts";
+import { layOutSteady } from "../support/ensemble/presets.ts";
+import type { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 import { superUser } from "../support/checks/tree-dump.ts";
 
 const APACHE = [1, 2];
@@ -19,10 +21,10 @@ const OURS = 3;
 
 const install = (): Promise<unknown> => installApacheZooKeeper("3.9");
 await describeWithPeers("Settings that change what is replicated", [install], () => {
-  let group: ServerGroup;
+  let group: TestEnsemble;
 
   beforeAll(async () => {
-    group = await ServerGroup.layOut(3, {
+    group = await layOutSteady(3, {
       ...superUser.config,
       "closeSessionTxn.enabled": false,
       extendedTypesEnabled: true,
@@ -32,7 +34,7 @@ await describeWithPeers("Settings that change what is replicated", [install], ()
     });
   });
 
-  afterAll(() => group.remove());
+  afterAll(() => group.dispose());
 
   /** Closes sessions that own none, one, two and three ephemeral nodes. */
   async function closeSessions(root: string): Promise<void> {
@@ -57,7 +59,7 @@ await describeWithPeers("Settings that change what is replicated", [install], ()
    * notice.
    */
   async function writeTooMuch(path: string): Promise<void> {
-    const leader = await group.leader();
+    const leader = await group.whenLed();
     const client = await connectTo(group, leader);
     const port = group.member(OURS).ports.client;
     const large = await RawSession.open({ port });
@@ -71,7 +73,7 @@ await describeWithPeers("Settings that change what is replicated", [install], ()
     expect(await client.exists(path)).toBeNull();
     expect(client.state).toBe("connected");
     await client.close();
-    expect(await group.leader()).toBe(leader);
+    expect(await group.whenLed()).toBe(leader);
   }
 
   async function createTtlNode(id: number, path: string): Promise<void> {
@@ -83,7 +85,7 @@ await describeWithPeers("Settings that change what is replicated", [install], ()
   test("the Ensemble server follows a ZooKeeper leader", async () => {
     await group.start("apache", APACHE);
     await group.start("ensemble", [OURS]);
-    expect(APACHE).toContain(await group.leader());
+    expect(APACHE).toContain(await group.whenLed());
     await closeSessions("/followed");
     await writeTooMuch("/too-much-for-the-leader");
     await createTtlNode(OURS, "/ttl-of-apache");
@@ -91,9 +93,9 @@ await describeWithPeers("Settings that change what is replicated", [install], ()
   });
 
   test("the Ensemble server leads the ZooKeeper servers", async () => {
-    const before = await group.leader();
+    const before = await group.whenLed();
     await group.kill([before]);
-    expect(await group.leader()).toBe(OURS);
+    expect(await group.whenLed()).toBe(OURS);
     await group.start("apache", [before]);
     await closeSessions("/led");
     await writeTooMuch("/too-much-for-the-followers");
@@ -103,7 +105,7 @@ await describeWithPeers("Settings that change what is replicated", [install], ()
 
   test("TTL nodes survive a change of leader, and all disks hold the same state", async () => {
     await group.kill([OURS]);
-    await group.untilServing(APACHE);
+    await group.whenServing(APACHE);
     await group.start("ensemble", [OURS]);
     const client = await connectTo(group, OURS);
     for (const path of ["/ttl-of-apache", "/ttl-of-ours"]) {
@@ -112,7 +114,7 @@ await describeWithPeers("Settings that change what is replicated", [install], ()
     await client.close();
     await expectSameTrees(group, group.ids);
     await killAndCompareDisks(group);
-    expect(await group.complaints()).toEqual([]);
+    expect(complaintsOf(group)).toEqual([]);
   });
 
   test("a ZooKeeper server without TTL support shows TTL nodes as ephemeral, and is logged", async () => {
@@ -121,13 +123,15 @@ await describeWithPeers("Settings that change what is replicated", [install], ()
     const known = await readFile(zooCfgPath, "utf8");
     await writeFile(zooCfgPath, known.replace("extendedTypesEnabled=true", ""));
     await Promise.all([group.start("apache", [one]), group.start("ensemble", [OURS])]);
-    expect(await group.leader()).toBe(OURS);
+    expect(await group.whenLed()).toBe(OURS);
     await createTtlNode(OURS, "/ttl-in-doubt");
     const client = await connectTo(group, one);
     await client.sync("/");
     // docs/migration.md describes this.
     expect((await client.exists("/ttl-in-doubt"))?.ephemeralOwner).toBeLessThan(0n);
     await client.close();
-    await expect.poll(() => group.log("ensemble", OURS)).toMatch(/TTL node made.*"member":"0x1"/u);
+    await expect
+      .poll(() => group.logText(OURS, "ensemble"))
+      .toMatch(/TTL node made.*"member":"0x1"/u);
   });
 });

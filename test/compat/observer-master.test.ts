@@ -12,8 +12,10 @@ import { connectTo, expectSameTrees, moveSession, useAll } from "../support/chec
 import { findFreePorts } from "../support/processes/ports.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
 import { killAndCompareDisks } from "../support/checks/same-state.ts";
-import { ServerGroup } from "../support/ensemble/server-group.ts";
-import type { ServerKind } from "../support/ensemble/server-group.ts";
+import { complaintsOf } from "../support/checks/complaints.ts";
+import { layOutSteady } from "../support/ensemble/presets.ts";
+import type { Program } from "../support/ensemble/programs.ts";
+import type { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 
 const VOTERS = [1, 2, 3];
 const OBSERVER = 4;
@@ -41,15 +43,15 @@ const OBSERVER_GONE = /LearnerHandler - Ignoring unexpected exception/u;
 const install = [() => installApacheZooKeeper("3.9")];
 
 await describeWithPeers("Observers at followers", install, () => {
-  describe.each<[voters: ServerKind, observer: ServerKind]>([
+  describe.each<[voters: Program, observer: Program]>([
     ["apache", "ensemble"],
     ["ensemble", "apache"],
   ])("with voters of %s and an observer of %s", (voters, observer) => {
-    let group: ServerGroup;
+    let group: TestEnsemble;
 
     beforeAll(async () => {
       const [observerMasterPort = 0] = await findFreePorts(1);
-      group = await ServerGroup.layOut(
+      group = await layOutSteady(
         5,
         {
           ...busyTreeConfig,
@@ -67,7 +69,7 @@ await describeWithPeers("Observers at followers", install, () => {
       await group.start(voters, [OTHER_OBSERVER]);
     });
 
-    afterAll(() => group.remove());
+    afterAll(() => group.dispose());
 
     async function observersOf(id: number): Promise<number> {
       const text = await askFourLetterWord("127.0.0.1", group.member(id).ports.client, "mntr");
@@ -76,7 +78,7 @@ await describeWithPeers("Observers at followers", install, () => {
 
     /** Returns the followers that run with their numbers of observers, highest number first. */
     async function followers(): Promise<[id: number, observers: number][]> {
-      const leader = await group.leader();
+      const leader = await group.whenLed();
       const others = VOTERS.filter((id) => id !== leader && group.isRunning(id));
       const counts = await Promise.all(
         others.map(async (id): Promise<[number, number]> => [id, await observersOf(id)]),
@@ -88,7 +90,7 @@ await describeWithPeers("Observers at followers", install, () => {
       const count = async (): Promise<number> =>
         (await followers()).reduce((sum, [, observers]) => sum + observers, 0);
       await expect.poll(count, { timeout: 60_000 }).toBe(2);
-      expect(await observersOf(await group.leader())).toBe(0);
+      expect(await observersOf(await group.whenLed())).toBe(0);
     }
 
     async function write(id: number, parent: string, count: number): Promise<void> {
@@ -105,7 +107,7 @@ await describeWithPeers("Observers at followers", install, () => {
     });
 
     test("sessions move between observers and voters, and between observers", async () => {
-      const others = [await group.leader(), ...(await followers()).map(([id]) => id)];
+      const others = [await group.whenLed(), ...(await followers()).map(([id]) => id)];
       for (const other of [...others, OTHER_OBSERVER]) {
         await moveSession(group, other, OBSERVER);
         await moveSession(group, OBSERVER, other);
@@ -113,7 +115,7 @@ await describeWithPeers("Observers at followers", install, () => {
     });
 
     test("a read on an observer after a sync shows all earlier writes", async () => {
-      const writer = await connectTo(group, await group.leader());
+      const writer = await connectTo(group, await group.whenLed());
       const reader = await connectTo(group, OBSERVER);
       await writer.create("/counter", "0");
       for (let count = 1; count <= 50; count++) {
@@ -127,7 +129,7 @@ await describeWithPeers("Observers at followers", install, () => {
     test("a restarted observer catches up after few and after many missed writes", async () => {
       for (const count of [3, 700]) {
         await group.kill([OBSERVER]);
-        await write(await group.leader(), `/missed-${count}`, count);
+        await write(await group.whenLed(), `/missed-${count}`, count);
         await group.start(observer, [OBSERVER]);
         await expectSameTrees(group, group.ids);
       }
@@ -139,7 +141,7 @@ await describeWithPeers("Observers at followers", install, () => {
       await client.create("/mine", "", { mode: "ephemeral" });
       const [[master]] = (await followers()) as [[number, number]];
       await group.kill([master]);
-      await group.untilServing([OBSERVER, OTHER_OBSERVER]);
+      await group.whenServing([OBSERVER, OTHER_OBSERVER]);
       await write(OBSERVER, "/after-the-kill", 20);
       await expectAtFollowers();
       await group.start(voters, [master]);
@@ -152,11 +154,11 @@ await describeWithPeers("Observers at followers", install, () => {
     test("observers serve again after an election, and keep their sessions", async () => {
       const client = await connectTo(group, OBSERVER);
       await client.create("/mine", "", { mode: "ephemeral" });
-      const leader = await group.leader();
+      const leader = await group.whenLed();
       await group.kill([leader]);
-      await group.leader();
+      await group.whenLed();
       await group.start(voters, [leader]);
-      await group.untilServing([OBSERVER, OTHER_OBSERVER]);
+      await group.whenServing([OBSERVER, OTHER_OBSERVER]);
       await expectAtFollowers();
       await client.sync("/");
       expect(await client.exists("/mine")).not.toBeNull();
@@ -166,7 +168,7 @@ await describeWithPeers("Observers at followers", install, () => {
 
     test("all disks hold the same state, and no server has logged an unexpected error", async () => {
       await killAndCompareDisks(group);
-      const complaints = await group.complaints();
+      const complaints = complaintsOf(group);
       const isOwnReplay = (line: string): boolean => voters === "apache" && OWN_REPLAY.test(line);
       const isUsual = (line: string): boolean =>
         LEADER_TRIED.test(line) || SNAPSHOT_RACE.test(line) || isOwnReplay(line);

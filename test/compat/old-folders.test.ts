@@ -8,8 +8,10 @@ import { connect } from "../support/strict-client.ts";
 import { installApacheZooKeeper } from "../support/installs/apache-zookeeper.ts";
 import { leaveSession } from "./support/busy-tree.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
-import { ServerGroup } from "../support/ensemble/server-group.ts";
-import { dumpTree, superUser } from "../support/checks/tree-dump.ts";
+import { complaintsOf } from "../support/checks/complaints.ts";
+import { layOutSteady } from "../support/ensemble/presets.ts";
+import type { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
+import { dumpFacts, superUser } from "../support/checks/tree-dump.ts";
 
 const lines = ["3.4", "3.5"] as const;
 const peers = lines.map((line) => () => installApacheZooKeeper(line));
@@ -36,31 +38,31 @@ async function write(address: string, root: string): Promise<void> {
 }
 
 await describeWithPeers("Folders of old releases", peers, () => {
-  let group: ServerGroup;
+  let group: TestEnsemble;
 
   afterEach(async () => {
-    await group.remove();
+    await group.dispose();
   });
 
   test.each(lines)(
     "of ZooKeeper %s work with Ensemble, and then with the old release again",
     async (line) => {
       const config = { ...superUser.config, snapCount: 60, maxSessionTimeout: 60_000 };
-      group = await ServerGroup.layOut(1, config);
-      const address = group.addressOf(1);
+      group = await layOutSteady(1, config);
+      const address = group.connectString(1);
       const old = `apache-${line}` as const;
       await group.start(old);
       await write(address, "/old");
       await leaveSession(group.member(1).ports.client, "/old/ephemeral");
-      let expected = await dumpTree(address);
+      let expected = await dumpFacts(address);
       for (const next of ["ensemble", old] as const) {
         await group.kill();
         await group.start(next);
-        expect(await dumpTree(address), next).toEqual(expected);
+        expect(await dumpFacts(address), next).toEqual(expected);
         await write(address, `/${next}`);
-        expected = await dumpTree(address);
+        expected = await dumpFacts(address);
       }
-      expect(await group.complaints(["ensemble"])).toEqual([]);
+      expect(complaintsOf(group, ["ensemble"])).toEqual([]);
     },
   );
 });

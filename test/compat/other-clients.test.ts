@@ -6,7 +6,8 @@ import { afterEach, expect, test } from "vitest";
 import { otherClients, runClientProgram } from "./support/other-clients.ts";
 import type { Command } from "./support/other-clients.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
-import { ServerGroup } from "../support/ensemble/server-group.ts";
+import { layOutSteady } from "../support/ensemble/presets.ts";
+import type { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 
 const config = { extendedTypesEnabled: true };
 
@@ -17,20 +18,20 @@ for (const { name, checks, install } of otherClients) {
   };
 
   await describeWithPeers(`${name} on our servers`, [installed], () => {
-    let group: ServerGroup;
+    let group: TestEnsemble;
 
     const expectAllToHold = async (leaderPid?: number): Promise<void> => {
       if (command === undefined) throw new Error(`${name} has not been installed`);
-      const outcomes = await runClientProgram(command, group.connectString, leaderPid);
+      const outcomes = await runClientProgram(command, group.connectString(), leaderPid);
       expect(outcomes).toEqual(checks.map((check) => ({ check, error: null })));
     };
 
     const start = async (count: number): Promise<void> => {
-      group = await ServerGroup.layOut(count, config);
+      group = await layOutSteady(count, config);
       await group.start("ensemble");
     };
 
-    afterEach(() => group.remove());
+    afterEach(() => group.dispose());
 
     test("passes all checks on one server", async () => {
       await start(1);
@@ -39,7 +40,7 @@ for (const { name, checks, install } of otherClients) {
 
     test("passes all checks on three servers while their leader is killed", async () => {
       await start(3);
-      await expectAllToHold(group.process(await group.leader()).pid);
+      await expectAllToHold(group.process(await group.whenLed()).pid);
     });
   });
 }

@@ -15,8 +15,10 @@ import { TestKdc, requireKdc } from "./support/kdc.ts";
 import { connectTo } from "../support/checks/mixed-use.ts";
 import { findFreePorts } from "../support/processes/ports.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
-import { ServerGroup } from "../support/ensemble/server-group.ts";
-import type { ServerKind } from "../support/ensemble/server-group.ts";
+import { complaintsOf } from "../support/checks/complaints.ts";
+import { layOutSteady } from "../support/ensemble/presets.ts";
+import type { Program } from "../support/ensemble/programs.ts";
+import type { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 
 const HOSTS = ["127.0.0.1", "127.0.0.2", "127.0.0.3"];
 let kdc: TestKdc;
@@ -37,13 +39,13 @@ async function layOut(observers: readonly number[] = []) {
     `-Djava.security.krb5.conf=${kdc.env.KRB5_CONFIG}`,
   ];
   const options = { jvmFlags, observers, hasOwnAddresses: true };
-  const group = await ServerGroup.layOut(2 + observers.length, config, options);
-  onTestFinished(() => group.remove());
-  const launch = async (kind: ServerKind, id: number, jaas: string, lines: string) => {
+  const group = await layOutSteady(2 + observers.length, config, options);
+  onTestFinished(() => group.dispose());
+  const launch = async (kind: Program, id: number, jaas: string, lines: string) => {
     const { folder, zooCfgPath } = group.member(id);
     writeFileSync(path.join(folder, "jaas.conf"), jaas);
     appendFileSync(zooCfgPath, `${lines}fips-mode=false\n`);
-    await group.launch(kind, id);
+    await group.startServer(id, { program: kind });
   };
   return { group, launch };
 }
@@ -54,15 +56,15 @@ function tlsLines(): string {
   return `${new MountedSecret({ own, trusted: [authority] }).lines()}sslQuorum=true\n`;
 }
 
-async function expectReplication(group: ServerGroup, writerId = 1): Promise<void> {
-  await group.untilServing();
+async function expectReplication(group: TestEnsemble, writerId = 1): Promise<void> {
+  await group.whenServing();
   const writer = await connectTo(group, writerId);
   await writer.create("/large", Buffer.alloc(300_000, 1));
   // A new session follows the write, which a sync at a ZooKeeper leader may miss.
   const reader = await connectTo(group, 2);
   expect((await reader.exists("/large"))?.dataLength).toBe(300_000);
   await Promise.all([writer.close(), reader.close()]);
-  expect(await group.complaints(["ensemble"])).toEqual([]);
+  expect(complaintsOf(group, ["ensemble"])).toEqual([]);
 }
 
 await describeWithPeers("SASL between servers", [requireKdc, installApacheZooKeeper], () => {
@@ -89,7 +91,7 @@ await describeWithPeers("SASL between servers", [requireKdc, installApacheZooKee
     await launch(follower, 1, JAAS[mechanism](1), tls + saslSteps(followerStep));
     await launch(leader, 2, JAAS[mechanism](2), tls + saslSteps(leaderStep));
     await expectReplication(group);
-    expect(await group.leader()).toBe(2);
+    expect(await group.whenLed()).toBe(2);
   });
 
   test("a ZooKeeper observer logs in to a follower", async () => {
@@ -118,10 +120,10 @@ await describeWithPeers("SASL between servers", [requireKdc, installApacheZooKee
     const { group, launch } = await layOut();
     await launch("ensemble", 1, JAAS[mechanism](1), saslSteps(3));
     await launch("ensemble", 2, jaas(), saslSteps(step));
-    await expect.poll(() => group.log("ensemble", 1), { timeout: 120_000 }).toContain(reason);
+    await expect.poll(() => group.logText(1, "ensemble"), { timeout: 120_000 }).toContain(reason);
     for (const { id, ports } of group.members) {
       expect(await askServerMode("127.0.0.1", ports.client)).toBeUndefined();
-      expect(await group.log("ensemble", id)).not.toMatch(/s3cret|guess/u);
+      expect(group.logText(id, "ensemble")).not.toMatch(/s3cret|guess/u);
     }
   });
 });

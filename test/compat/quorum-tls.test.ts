@@ -13,7 +13,8 @@ import { MountedSecret } from "../support/mounted-secret.ts";
 import { installApacheZooKeeper } from "../support/installs/apache-zookeeper.ts";
 import { connectTo } from "../support/checks/mixed-use.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
-import { ServerGroup } from "../support/ensemble/server-group.ts";
+import { complaintsOf } from "../support/checks/complaints.ts";
+import { layOutSteady } from "../support/ensemble/presets.ts";
 
 const MODES = {
   plain: "",
@@ -41,18 +42,18 @@ await describeWithPeers("TLS between servers", [installApacheZooKeeper], () => {
     { timeout: 180_000 },
     async (theirs, ours, leader) => {
       const stores = new MountedSecret({ own, trusted: [authority] }).lines();
-      const group = await ServerGroup.layOut(2, { initLimit: 60, syncLimit: 60 });
-      onTestFinished(() => group.remove());
+      const group = await layOutSteady(2, { initLimit: 60, syncLimit: 60 });
+      onTestFinished(() => group.dispose());
       for (const [kind, mode] of [
         ["apache", theirs],
         ["ensemble", ours],
       ] as const) {
         const id = kind === leader ? 2 : 1;
         appendFileSync(group.member(id).zooCfgPath, stores + MODES[mode]);
-        await group.launch(kind, id);
+        await group.startServer(id, { program: kind });
       }
-      await group.untilServing();
-      expect(await group.leader()).toBe(2);
+      await group.whenServing();
+      expect(await group.whenLed()).toBe(2);
       const config = loadServerConfig(group.member(leader === "ensemble" ? 2 : 1).zooCfgPath);
       const warnings = theirs === "plain" ? [expect.stringContaining("not ready for TLS")] : [];
       await expect
@@ -64,7 +65,7 @@ await describeWithPeers("TLS between servers", [installApacheZooKeeper], () => {
       const reader = await connectTo(group, 2);
       expect((await reader.exists("/large"))?.dataLength).toBe(300_000);
       await Promise.all([writer.close(), reader.close()]);
-      expect(await group.complaints(["ensemble"])).toEqual([]);
+      expect(complaintsOf(group, ["ensemble"])).toEqual([]);
     },
   );
 });

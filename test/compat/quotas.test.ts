@@ -5,8 +5,8 @@ import { createBody, deleteBody, pathBody, setDataBody } from "../tree/support/l
 import { installApacheZooKeeper } from "../support/installs/apache-zookeeper.ts";
 import { RawSession } from "../support/clients/raw-session.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
-import { ServerGroup } from "../support/ensemble/server-group.ts";
-import type { ServerKind } from "../support/ensemble/server-group.ts";
+import { layOutSteady } from "../support/ensemble/presets.ts";
+import type { Program } from "../support/ensemble/programs.ts";
 
 const quota = "/zookeeper/quota/a";
 const stats = `${quota}/zookeeper_stats`;
@@ -44,8 +44,8 @@ const steps: readonly (readonly [type: number, body: Buffer])[] = [
  * Runs all steps. Returns the result of each step with the statistics after it, and the statistics
  * after a restart.
  */
-async function play(kind: ServerKind): Promise<string[]> {
-  const group = await ServerGroup.layOut(1, { enforceQuota: "true" });
+async function play(kind: Program): Promise<string[]> {
+  const group = await layOutSteady(1, { enforceQuota: "true" });
   const answers: string[] = [];
   try {
     await group.start(kind);
@@ -71,7 +71,7 @@ async function play(kind: ServerKind): Promise<string[]> {
     answers.push(await statsNow(again));
     await again.close();
   } finally {
-    await group.remove();
+    await group.dispose();
   }
   return answers;
 }

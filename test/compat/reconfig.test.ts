@@ -8,14 +8,15 @@ import { readFile, readdir } from "node:fs/promises";
 import path from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { EnsembleClient, MembershipChange } from "../../src/client/index.ts";
-import { eventually } from "../integration/support/test-ensemble.ts";
+import { layOutSteady } from "../support/ensemble/presets.ts";
+import type { Program } from "../support/ensemble/programs.ts";
+import type { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
+import { eventually } from "../support/eventually.ts";
 import { connect } from "../support/strict-client.ts";
 import { installApacheZooKeeper, runZkCliCommands } from "../support/installs/apache-zookeeper.ts";
 import { installKazoo, runKazoo } from "./support/kazoo.ts";
 import type { MemberLayout } from "../support/ensemble/member-layout.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
-import { ServerGroup } from "../support/ensemble/server-group.ts";
-import type { ServerKind } from "../support/ensemble/server-group.ts";
 
 const config = { reconfigEnabled: true, skipACL: "yes" };
 
@@ -104,7 +105,7 @@ async function answerTo(
   client: EnsembleClient,
   change: MembershipChange,
   fromVersion: bigint,
-  group: ServerGroup,
+  group: TestEnsemble,
 ): Promise<string> {
   try {
     const { text, stat } = await despiteLoss(async () => {
@@ -137,8 +138,8 @@ async function despiteLoss<T>(ask: () => Promise<T>): Promise<T> {
 }
 
 /** Runs all steps. Returns the answer to each. */
-async function runSteps(kind: ServerKind): Promise<Record<string, string>> {
-  const group = await ServerGroup.layOut(3, config);
+async function runSteps(kind: Program): Promise<Record<string, string>> {
+  const group = await layOutSteady(3, config);
   const answers: Record<string, string> = {};
   try {
     await group.start(kind);
@@ -146,13 +147,13 @@ async function runSteps(kind: ServerKind): Promise<Record<string, string>> {
       const { quorum, election, client } = group.members[id - 1]!.ports;
       return `server.${id}=127.0.0.1:${quorum}:${election}:${role};127.0.0.1:${client}`;
     };
-    const client = await connect(group.connectString);
+    const client = await connect(group.connectString());
     const first = await despiteLoss(() => client.getConfig());
     answers["at first"] = withNames(first.text, group.members);
     for (const { what, change, versionOffset } of steps) {
       const { version } = await despiteLoss(() => client.getConfig());
       // A server whose role has changed joins again, and the next step may need it.
-      await group.untilServing();
+      await group.whenServing();
       const fromVersion = versionOffset === undefined ? -1n : version + versionOffset;
       answers[what] = await answerTo(client, change(line), fromVersion, group);
     }
@@ -189,7 +190,7 @@ async function runSteps(kind: ServerKind): Promise<Record<string, string>> {
         .at(-1),
     );
   } finally {
-    await group.remove();
+    await group.dispose();
   }
   return answers;
 }
@@ -206,20 +207,20 @@ await describeWithPeers(
   "Reconfigurations by clients of others",
   [installApacheZooKeeper, installKazoo],
   () => {
-    let group: ServerGroup;
+    let group: TestEnsemble;
     /** The server whose clients stay connected while `other` changes its role. */
     let leader: number;
     let other: number;
 
     beforeAll(async () => {
-      group = await ServerGroup.layOut(3, config);
+      group = await layOutSteady(3, config);
       await group.start("ensemble");
-      leader = await group.leader();
+      leader = await group.whenLed();
       other = (leader % 3) + 1;
     });
 
     afterAll(async () => {
-      await group.remove();
+      await group.dispose();
     });
 
     const line = (id: number, role: string): string => {
@@ -228,7 +229,7 @@ await describeWithPeers(
     };
 
     test("zkCli shows and changes the members", async () => {
-      const { outputs, messages } = await runZkCliCommands(group.addressOf(leader), [
+      const { outputs, messages } = await runZkCliCommands(group.connectString(leader), [
         "config",
         `reconfig -add ${line(other, "observer")}`,
         "reconfig -remove 1,2,3",
@@ -261,7 +262,7 @@ client.stop()
 print("passed")
 `;
       const { stdout, stderr } = await runKazoo(script, [
-        group.addressOf(leader),
+        group.connectString(leader),
         line(other, "participant"),
       ]);
       expect(stdout, stderr).toBe("passed\n");

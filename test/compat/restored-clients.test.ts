@@ -11,7 +11,8 @@ import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { formatHex } from "../../src/wire/index.ts";
 import { CommandRun } from "../integration/support/command-run.ts";
-import { TestEnsemble, eventually } from "../integration/support/test-ensemble.ts";
+import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
+import { eventually } from "../support/eventually.ts";
 import { connect } from "../support/strict-client.ts";
 import { installApacheZooKeeper } from "../support/installs/apache-zookeeper.ts";
 import { installJavaCompiler } from "./support/java-program.ts";
@@ -85,8 +86,8 @@ await describeWithPeers("Clients of a restored ensemble", installers, () => {
     const data = `data-${formatHex(zxid)}`;
     const restore = new CommandRun(folder, "restore", "archive", data, "--zxid", formatHex(zxid));
     expect(await restore.exit, restore.output).toBe(0);
-    await ensemble.kill(...ensemble.ids);
-    await ensemble.wipe(...ensemble.ids);
+    await ensemble.kill(ensemble.ids);
+    await ensemble.wipe(ensemble.ids);
     for (const id of ensemble.ids) {
       const target = path.join(ensemble.member(id).dataFolder, "version-2");
       cpSync(path.join(folder, data, "version-2"), target, { recursive: true });

@@ -3,7 +3,7 @@
  * or wrong, as a ZooKeeper server does. The Java and Python clients get in with the right password
  * only.
  */
-import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { fileURLToPath } from "node:url";
@@ -12,16 +12,15 @@ import { connect } from "../../src/client/index.ts";
 import { JuteReader, JuteWriter, OpCode, Xid, writeAuthPacket } from "../../src/wire/index.ts";
 import { respond } from "../support/digest-md5-client.ts";
 import type { ResponseOptions } from "../support/digest-md5-client.ts";
-import { installApacheZooKeeper, startApacheServer } from "../support/installs/apache-zookeeper.ts";
-import { startEnsembleServer } from "../support/ensemble/ensemble-server.ts";
+import { installApacheZooKeeper } from "../support/installs/apache-zookeeper.ts";
+import { startStock } from "../support/ensemble/presets.ts";
+import type { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 import { installJavaCompiler, startJavaProgram } from "./support/java-program.ts";
 import { installKazoo, runKazoo } from "./support/kazoo.ts";
-import { layOutEnsemble } from "../support/ensemble/member-layout.ts";
 import type { ZooCfg } from "../support/ensemble/member-layout.ts";
 import { RawSession } from "../support/clients/raw-session.ts";
 import type { RawFrame } from "../support/clients/raw-session.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
-import type { ServerProcess } from "../support/processes/server-process.ts";
 
 const accessCheck = fileURLToPath(new URL("java/AccessCheck.java", import.meta.url));
 
@@ -71,7 +70,7 @@ await describeWithPeers(
   [installApacheZooKeeper, installJavaCompiler, installKazoo],
   () => {
     let folder: string;
-    const servers: ServerProcess[] = [];
+    const servers: TestEnsemble[] = [];
     const ports = new Map<string, number>();
 
     beforeAll(async () => {
@@ -79,27 +78,19 @@ await describeWithPeers(
       const jaas = path.join(folder, "server.jaas");
       await writeFile(jaas, serverJaas);
       for (const [setup, config] of Object.entries(setups)) {
-        for (const kind of ["apache", "ensemble"]) {
-          const baseFolder = path.join(folder, setup, kind);
-          await mkdir(baseFolder, { recursive: true });
-          const [member] = await layOutEnsemble(1, {
-            baseFolder,
-            config: {
-              "authProvider.1": "org.apache.zookeeper.server.auth.SASLAuthenticationProvider",
-              ...config,
-            },
-          });
-          const options = { folder: member!.folder, zooCfgPath: member!.zooCfgPath };
+        for (const kind of ["apache", "ensemble"] as const) {
+          const provider = "org.apache.zookeeper.server.auth.SASLAuthenticationProvider";
+          const settings = { "authProvider.1": provider, ...config };
           const jvmFlags = ["-Xmx128m", `-Djava.security.auth.login.config=${jaas}`];
-          const start = kind === "apache" ? startApacheServer : startEnsembleServer;
-          servers.push(await start({ ...options, jvmFlags }));
-          ports.set(`${setup} ${kind}`, member!.ports.client);
+          const server = await startStock(kind, 1, settings, { jvmFlags });
+          servers.push(server);
+          ports.set(`${setup} ${kind}`, server.clientPort(1));
         }
       }
     });
 
     afterAll(async () => {
-      await Promise.all(servers.map((server) => server.stop()));
+      await Promise.all(servers.map((server) => server.dispose()));
       await rm(folder, { recursive: true, force: true });
     });
 

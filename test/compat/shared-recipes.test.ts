@@ -19,13 +19,14 @@ import {
 import type { EnsembleClient } from "../../src/index.ts";
 import { inAnySession } from "../../src/recipes/patience.ts";
 import { ScriptSite, UNTIL_FINISHED, whenQueued } from "../integration/support/script-site.ts";
-import { eventually } from "../integration/support/test-ensemble.ts";
+import { layOutSteady } from "../support/ensemble/presets.ts";
+import type { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
+import { eventually } from "../support/eventually.ts";
 import { freezeProcess } from "../support/freeze-process.ts";
 import { installApacheZooKeeper } from "../support/installs/apache-zookeeper.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
 import { recipePrograms, startRecipePeer } from "./support/recipe-peer.ts";
 import type { RecipePeer } from "./support/recipe-peer.ts";
-import { ServerGroup } from "../support/ensemble/server-group.ts";
 
 const LIBRARIES = ["curator", "kazoo"] as const;
 /** What we hold, and what the other library holds. One of a semaphore's two permits is taken. */
@@ -38,7 +39,7 @@ const RIVALS = [
 ] as const;
 const TURNS = 10;
 
-let group: ServerGroup;
+let group: TestEnsemble;
 let client: EnsembleClient;
 const peers = {} as Record<keyof typeof recipePrograms, RecipePeer>;
 
@@ -87,7 +88,7 @@ function sharedWith(layout: (typeof LIBRARIES)[number]): void {
   const ask: RecipePeer["ask"] = (...words) => peers[layout].ask(...words);
 
   test("shell scripts wait for its holders, and make them wait", async () => {
-    const site = new ScriptSite(group.connectString);
+    const site = new ScriptSite(group.connectString());
     const contests = [
       ["lock", "lock", ""],
       ["election", "elect", ""],
@@ -193,19 +194,19 @@ function sharedWith(layout: (typeof LIBRARIES)[number]): void {
 for (const kind of ["ensemble", "apache"] as const) {
   await describeWithPeers(`Recipes on ${kind} servers`, Object.values(recipePrograms), () => {
     beforeAll(async () => {
-      group = await ServerGroup.layOut(3, { maxSessionTimeout: 120_000, syncLimit: 20 });
+      group = await layOutSteady(3, { maxSessionTimeout: 120_000, syncLimit: 20 });
       await group.start(kind);
-      client = await connect(group.connectString, { sessionTimeoutMs: 120_000 });
+      client = await connect(group.connectString(), { sessionTimeoutMs: 120_000 });
       for (const library of [...LIBRARIES, "ours"] as const) {
         await client.create(`/${library}`);
-        peers[library] = await startRecipePeer(library, group.connectString);
+        peers[library] = await startRecipePeer(library, group.connectString());
       }
     });
 
     afterAll(async () => {
       for (const peer of Object.values(peers)) peer.kill();
       await client.close();
-      await group.remove();
+      await group.dispose();
     });
 
     describe.each(LIBRARIES)("with %s", sharedWith);
@@ -285,7 +286,7 @@ for (const kind of ["ensemble", "apache"] as const) {
 
       const busy = new Queue(client, "/ours/busy");
       const counter = new Counter(client, "/ours/count");
-      const leader = await group.leader();
+      const leader = await group.whenLed();
       const work = repeat(40, (at) =>
         Promise.all([busy.put(`${at}`), counter.add(), at === 20 && group.kill([leader])]),
       );
@@ -302,10 +303,10 @@ for (const kind of ["ensemble", "apache"] as const) {
 
 await describeWithPeers("Recipes on ZooKeeper 3.5", [() => installApacheZooKeeper("3.5")], () => {
   test("work although transactions return no stat for what they create", async () => {
-    const old = await ServerGroup.layOut(1);
-    onTestFinished(() => old.remove());
+    const old = await layOutSteady(1);
+    onTestFinished(() => old.dispose());
     await old.start("apache-3.5");
-    await using own = await connect(old.connectString);
+    await using own = await connect(old.connectString());
     expect(await own.transaction().create("/a").commit()).toEqual([
       { type: "create", path: "/a", stat: null },
     ]);

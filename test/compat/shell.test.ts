@@ -9,8 +9,9 @@ import { installApacheZooKeeper, runZkCliScript } from "../support/installs/apac
 import { describeWithPeers } from "./support/real-peers.ts";
 import { runCommand } from "../support/processes/run-command.ts";
 import type { CommandResult } from "../support/processes/run-command.ts";
-import { ServerGroup } from "../support/ensemble/server-group.ts";
-import { dumpTree, superUser } from "../support/checks/tree-dump.ts";
+import { layOutSteady } from "../support/ensemble/presets.ts";
+import type { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
+import { dumpFacts, superUser } from "../support/checks/tree-dump.ts";
 import { ENTRY_POINT } from "../support/entry-point.ts";
 
 const script = String.raw`# words
@@ -165,29 +166,29 @@ await describeWithPeers("ensemble shell beside zkCli", [installApacheZooKeeper],
 });
 
 await describeWithPeers("ensemble shell on ZooKeeper", [installApacheZooKeeper], () => {
-  let server: ServerGroup;
+  let server: TestEnsemble;
 
   beforeAll(async () => {
-    server = await ServerGroup.layOut(1);
+    server = await layOutSteady(1);
     await server.start("apache");
-    return () => server.remove();
+    return () => server.dispose();
   });
 
-  testShellOn(() => server.connectString);
+  testShellOn(() => server.connectString());
 });
 
 async function runOnNewServer(run: (address: string) => Promise<CommandResult>): Promise<Outcome> {
-  const server = await ServerGroup.layOut(1, { ...superUser.config, extendedTypesEnabled: true });
+  const server = await layOutSteady(1, { ...superUser.config, extendedTypesEnabled: true });
   try {
     await server.start("ensemble");
-    const { stdout, exitCode } = await run(server.connectString);
+    const { stdout, exitCode } = await run(server.connectString());
     const tree = new Map<string, unknown>();
-    for (const [path, facts] of await dumpTree(server.connectString)) {
+    for (const [path, facts] of await dumpFacts(server.connectString())) {
       tree.set(path, JSON.parse(facts, withoutMoments));
     }
     return { exitCode, lines: comparableLines(stdout), tree };
   } finally {
-    await server.remove();
+    await server.dispose();
   }
 }
 

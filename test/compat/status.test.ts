@@ -15,16 +15,17 @@ import { connect } from "../support/strict-client.ts";
 import { installApacheZooKeeper } from "../support/installs/apache-zookeeper.ts";
 import { findFreePorts } from "../support/processes/ports.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
-import { ServerGroup } from "../support/ensemble/server-group.ts";
+import { layOutSteady } from "../support/ensemble/presets.ts";
+import type { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 
 const patient = { timeoutMs: 30_000 };
 
 await describeWithPeers("Looking at ZooKeeper's servers", [installApacheZooKeeper], () => {
-  let group: ServerGroup;
+  let group: TestEnsemble;
   let adminPort: number;
 
   beforeAll(async () => {
-    group = await ServerGroup.layOut(3, { "4lw.commands.whitelist": "srvr" });
+    group = await layOutSteady(3, { "4lw.commands.whitelist": "srvr" });
     [adminPort] = (await findFreePorts(1)) as [number];
     const admin = `enableServer=true\nadmin.serverAddress=127.0.0.1\nadmin.serverPort=${adminPort}`;
     await appendFile(group.member(1).zooCfgPath, "4lw.commands.whitelist=*\n");
@@ -32,18 +33,18 @@ await describeWithPeers("Looking at ZooKeeper's servers", [installApacheZooKeepe
     await group.start("apache");
   });
 
-  afterAll(() => group.remove());
+  afterAll(() => group.dispose());
 
   const statusNow = async () => {
-    const members = await findMembers(group.connectString, patient);
+    const members = await findMembers(group.connectString(), patient);
     return judgeStatus(await gatherStatus(members, patient), "doctor");
   };
 
   test("status knows each server's id, and names what the whitelist hides", async () => {
     expect(await statusNow()).toMatchObject({
       state: "well",
-      leader: await group.leader(),
-      members: group.ids.map((id) => ({ id, name: group.addressOf(id), lag: 0 })),
+      leader: await group.whenLed(),
+      members: group.ids.map((id) => ({ id, name: group.connectString(id), lag: 0 })),
       unknown: [
         expect.stringContaining("the disks of server 1, server 2, server 3"),
         "latencies of server 2, server 3: 'mntr' is not in 4lw.commands.whitelist",
@@ -52,10 +53,13 @@ await describeWithPeers("Looking at ZooKeeper's servers", [installApacheZooKeepe
   });
 
   test("top finds clients and paths by words, and by the admin server", async () => {
-    const found = await findMembers(group.connectString, patient);
+    const found = await findMembers(group.connectString(), patient);
     const admin = { host: "127.0.0.1", port: adminPort };
     const members = found.members.map((each) => (each.id === 2 ? { ...each, admin } : each));
-    const [one, two] = [await connect(group.addressOf(1)), await connect(group.addressOf(2))];
+    const [one, two] = [
+      await connect(group.connectString(1)),
+      await connect(group.connectString(2)),
+    ];
     for (const client of [one, two]) onTestFinished(() => client.close());
     await one.create("/app", "");
     await two.sync("/app");
@@ -68,16 +72,16 @@ await describeWithPeers("Looking at ZooKeeper's servers", [installApacheZooKeepe
     expect(load.paths.map(({ path }) => path)).toEqual(["/app"]);
     expect(load.paths[0]!.reads).toBeGreaterThan(load.paths[0]!.writes!);
     expect(load.paths[0]!.writes).toBeGreaterThan(0);
-    expect(load.unknown.join()).toContain(`clients of ${group.addressOf(3)}: 'cons' is not in`);
+    expect(load.unknown.join()).toContain(`clients of ${group.connectString(3)}: 'cons' is not in`);
   });
 
   test("status names the stopped servers of a degraded ensemble and of a dead one", async () => {
-    const leader = await group.leader();
+    const leader = await group.whenLed();
     const [first = 0] = group.ids.filter((id) => id !== leader);
     await group.kill([first]);
     const degraded = await statusNow();
     expect(degraded).toMatchObject({ state: "degraded", inSync: 2 });
-    expect(degraded.next[0]).toContain(`start server ${first} (${group.addressOf(first)})`);
+    expect(degraded.next[0]).toContain(`start server ${first} (${group.connectString(first)})`);
     await group.kill([leader]);
     await expect.poll(statusNow, { timeout: 120_000 }).toMatchObject({
       state: "down",

@@ -10,7 +10,9 @@ import { connect } from "../support/strict-client.ts";
 import { installApacheZooKeeper } from "../support/installs/apache-zookeeper.ts";
 import { findFreePorts } from "../support/processes/ports.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
-import { ServerGroup } from "../support/ensemble/server-group.ts";
+import { complaintsOf } from "../support/checks/complaints.ts";
+import { layOutSteady } from "../support/ensemble/presets.ts";
+import type { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 
 const kinds = ["apache", "ensemble"] as const;
 type Kind = (typeof kinds)[number];
@@ -18,13 +20,13 @@ type Kind = (typeof kinds)[number];
 const auth = [{ scheme: "digest", auth: "me:secret" }];
 
 await describeWithPeers("Parts of a tree", [installApacheZooKeeper], () => {
-  const groups = new Map<Kind, ServerGroup>();
+  const groups = new Map<Kind, TestEnsemble>();
 
   beforeAll(async () => {
     for (const kind of kinds) {
       // An ensemble of one: a standalone server cannot send its data.
       const ports = await findFreePorts(2);
-      const group = await ServerGroup.layOut(1, {
+      const group = await layOutSteady(1, {
         "server.1": `127.0.0.1:${ports.join(":")}`,
         standaloneEnabled: false,
         reconfigEnabled: true,
@@ -36,10 +38,10 @@ await describeWithPeers("Parts of a tree", [installApacheZooKeeper], () => {
   });
 
   afterAll(async () => {
-    for (const group of groups.values()) await group.remove();
+    for (const group of groups.values()) await group.dispose();
   });
 
-  const groupOf = (kind: Kind): ServerGroup => {
+  const groupOf = (kind: Kind): TestEnsemble => {
     const group = groups.get(kind);
     if (group === undefined) throw new Error(`No ${kind} server`);
     return group;
@@ -47,8 +49,8 @@ await describeWithPeers("Parts of a tree", [installApacheZooKeeper], () => {
 
   /** Runs a command with the server of this kind; returns its output. */
   const run = async (kind: Kind, ...args: string[]): Promise<string> => {
-    const { folder, connectString } = groupOf("apache");
-    const servers = kind === "apache" ? connectString : groupOf(kind).connectString;
+    const { folder } = groupOf("apache");
+    const servers = groupOf(kind).connectString();
     writeFileSync(path.join(folder, "me.auth"), "digest:me:secret\n");
     const command = new CommandRun(folder, ...args, "-s", servers, "--auth-file", "me.auth");
     expect(await command.exit, command.output).toBe(0);
@@ -65,7 +67,7 @@ await describeWithPeers("Parts of a tree", [installApacheZooKeeper], () => {
     ["ensemble", "apache"],
   ] as const)("from %s to %s, all nodes are equal", async (from, to) => {
     const root = `/from-${from}`;
-    const client = await connect(groupOf(from).connectString, { auth });
+    const client = await connect(groupOf(from).connectString(), { auth });
     const acl = [
       { perms: 31, id: { scheme: "auth", id: "" } },
       { perms: 5, id: { scheme: "ip", id: "10.0.0.0/8" } },
@@ -99,16 +101,16 @@ await describeWithPeers("Parts of a tree", [installApacheZooKeeper], () => {
         .map((line) => (JSON.parse(line) as { counter: number }).counter);
     expect(counters(`${from}-seen`)).toEqual(counters(`${from}-source`));
 
-    const other = await connect(groupOf(to).connectString, { auth });
+    const other = await connect(groupOf(to).connectString(), { auth });
     const next = await other.create(`${root}/queue/job-`, "", { mode: "persistentSequential" });
     expect(next).toBe(`${root}/queue/job-0000001500`);
     await other.close();
-    expect(await groupOf(to).complaints()).toEqual([]);
+    expect(complaintsOf(groupOf(to))).toEqual([]);
   });
 
   test.each(kinds)("%s without extended types refuses a time to live clearly", async (kind) => {
     await run("apache", "export", "/from-apache/short", "--exact", "-o", "short");
-    const group = await ServerGroup.layOut(1);
+    const group = await layOutSteady(1);
     try {
       await group.start(kind);
       const { folder } = groupOf("apache");
@@ -117,7 +119,7 @@ await describeWithPeers("Parts of a tree", [installApacheZooKeeper], () => {
         "import",
         "short",
         "-s",
-        group.connectString,
+        group.connectString(),
         "--to",
         "/x",
       );
@@ -125,7 +127,7 @@ await describeWithPeers("Parts of a tree", [installApacheZooKeeper], () => {
       expect(command.output).toContain("Cannot import '/x': the servers refuse nodes with a time");
       expect(command.output).toContain("extendedTypesEnabled=true");
     } finally {
-      await group.remove();
+      await group.dispose();
     }
   });
 });

@@ -54,6 +54,16 @@ describe("installOnce()", () => {
     expect(await readdir(path.dirname(found[0]))).toEqual(["entry"]);
   });
 
+  test("builds an entry once, while a second caller waits", async () => {
+    let builds = 0;
+    const build = async (building: string): Promise<void> => {
+      builds++;
+      await writeFile(path.join(building, "a"), "done");
+    };
+    await Promise.all([installOnce("entry", build), installOnce("entry", build)]);
+    expect(builds).toBe(1);
+  });
+
   test("leaves nothing behind when the build fails", async () => {
     const failure = installOnce("entry", () => Promise.reject(new Error("No network")));
     await expect(failure).rejects.toThrow("No network");

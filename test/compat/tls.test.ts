@@ -8,16 +8,15 @@ import { tmpdir } from "node:os";
 import path from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { installApacheZooKeeper, startApacheServer } from "../support/installs/apache-zookeeper.ts";
-import { startEnsembleServer } from "../support/ensemble/ensemble-server.ts";
+import { installApacheZooKeeper } from "../support/installs/apache-zookeeper.ts";
+import { startStock } from "../support/ensemble/presets.ts";
+import type { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 import { installJavaCompiler, startJavaProgram } from "./support/java-program.ts";
-import { layOutEnsemble } from "../support/ensemble/member-layout.ts";
 import type { ZooCfg } from "../support/ensemble/member-layout.ts";
 import { requireTools } from "../support/installs/missing-tools.ts";
 import { findFreePorts } from "../support/processes/ports.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
 import { runCommand } from "../support/processes/run-command.ts";
-import type { ServerProcess } from "../support/processes/server-process.ts";
 
 const accessCheck = fileURLToPath(new URL("java/AccessCheck.java", import.meta.url));
 const password = "changeit";
@@ -43,7 +42,7 @@ await describeWithPeers(
   [installApacheZooKeeper, installJavaCompiler, installKeytool],
   () => {
     let folder: string;
-    const servers: ServerProcess[] = [];
+    const servers: TestEnsemble[] = [];
 
     const file = (name: string): string => path.join(folder, name);
     const openssl = (...args: string[]): Promise<unknown> =>
@@ -86,23 +85,14 @@ await describeWithPeers(
     /** Starts a server with TLS; returns its secure port. */
     const start = async (kind: "apache" | "ensemble", config: ZooCfg): Promise<number> => {
       const [port = 0] = await findFreePorts(1);
-      const baseFolder = await mkdtemp(file(`${kind}-`));
-      const [member] = await layOutEnsemble(1, {
-        baseFolder,
-        config: {
-          secureClientPort: port,
-          secureClientPortAddress: "127.0.0.1",
-          serverCnxnFactory: "org.apache.zookeeper.server.NettyServerCnxnFactory",
-          ...config,
-        },
-      });
-      const options = { folder: member!.folder, zooCfgPath: member!.zooCfgPath };
-      const jvmFlags = ["-Xmx128m", "-XX:TieredStopAtLevel=1"];
-      servers.push(
-        kind === "apache"
-          ? await startApacheServer({ ...options, jvmFlags })
-          : await startEnsembleServer(options),
-      );
+      const settings = {
+        secureClientPort: port,
+        secureClientPortAddress: "127.0.0.1",
+        serverCnxnFactory: "org.apache.zookeeper.server.NettyServerCnxnFactory",
+        ...config,
+      };
+      const jvmFlags = kind === "apache" ? ["-Xmx128m", "-XX:TieredStopAtLevel=1"] : [];
+      servers.push(await startStock(kind, 1, settings, { jvmFlags }));
       return port;
     };
 
@@ -143,7 +133,7 @@ await describeWithPeers(
     });
 
     afterAll(async () => {
-      await Promise.all(servers.map((server) => server.stop()));
+      await Promise.all(servers.map((server) => server.dispose()));
       await rm(folder, { recursive: true, force: true });
     });
 

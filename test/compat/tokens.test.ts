@@ -7,7 +7,8 @@ import { installApacheZooKeeper } from "../support/installs/apache-zookeeper.ts"
 import { installJavaCompiler, startJavaProgram } from "./support/java-program.ts";
 import { installKazoo, runKazoo } from "./support/kazoo.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
-import { ServerGroup } from "../support/ensemble/server-group.ts";
+import { layOutSteady } from "../support/ensemble/presets.ts";
+import type { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 
 const key = new SigningKey("RS256");
 const [expired, valid] = [key.token({ exp: 1 }), key.token()];
@@ -37,7 +38,7 @@ await describeWithPeers(
   "Tokens",
   [installApacheZooKeeper, installJavaCompiler, installKazoo],
   () => {
-    let group: ServerGroup;
+    let group: TestEnsemble;
 
     beforeAll(async () => {
       const config = {
@@ -49,26 +50,26 @@ await describeWithPeers(
         "ensemble.jwt.audience": EXPECTED.audience,
         "ensemble.jwt.keys": keySetOf(key),
       };
-      group = await ServerGroup.layOut(2, config, { observers: [2] });
+      group = await layOutSteady(2, config, { observers: [2] });
       await group.start("apache", [1]);
       await group.start("ensemble", [2]);
     });
 
-    afterAll(() => group.remove());
+    afterAll(() => group.dispose());
 
     test("the Java client keeps its session from an expired token to a valid one", async () => {
       const source = fileURLToPath(new URL("java/TokenCheck.java", import.meta.url));
-      const { done } = await startJavaProgram(source, [group.addressOf(2), expired, valid]);
+      const { done } = await startJavaProgram(source, [group.connectString(2), expired, valid]);
       expect((await done).match(/^(error|who) .*/gmu)).toEqual(["error AUTHFAILED", `who ${WEB}`]);
     });
 
     test("so does kazoo", async () => {
-      const { stdout } = await runKazoo(KAZOO, [group.addressOf(2), expired, valid]);
+      const { stdout } = await runKazoo(KAZOO, [group.connectString(2), expired, valid]);
       expect(stdout).toBe("refused\nTrue False True\n/kazoo True\n");
     });
 
     test("a ZooKeeper leader passes over the identity, and stores no ACL with it", async () => {
-      await using client = await connect(group.addressOf(2));
+      await using client = await connect(group.connectString(2));
       await client.addAuth("jwt", valid);
       const create = (scheme: string) =>
         client.create("/own", "", { acl: [{ perms: 31, id: { scheme, id: WEB } }] });
@@ -77,7 +78,7 @@ await describeWithPeers(
       await client.addAuth("digest", "bob:green");
       await create("auth");
       expect((await client.getAcl("/own")).acl.map(({ id }) => id.scheme)).toEqual(["digest"]);
-      expect(await group.log("apache", 1)).not.toContain(valid);
+      expect(group.logText(1, "apache")).not.toContain(valid);
     });
   },
 );

@@ -13,7 +13,8 @@ import type { ZooCfg } from "../support/ensemble/member-layout.ts";
 import { findFreePorts } from "../support/processes/ports.ts";
 import { superUser } from "../support/checks/tree-dump.ts";
 import { connect } from "../support/strict-client.ts";
-import { TestEnsemble, eventually } from "./support/test-ensemble.ts";
+import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
+import { eventually } from "../support/eventually.ts";
 
 const superDigestKey = "DigestAuthenticationProvider.superDigest";
 const asSuper = { headers: { Authorization: `digest ${superUser.auth}` } };
@@ -211,7 +212,7 @@ describe("A server with an admin server", () => {
     await ensemble.kill(id);
     const settings = `admin.enableServer=true\nadmin.serverPort=${port}\n`;
     await appendFile(ensemble.member(id).zooCfgPath, settings);
-    await ensemble.kill(...ensemble.ids.filter((other) => other !== id));
+    await ensemble.kill(ensemble.ids.filter((other) => other !== id));
     await ensemble.startServer(id);
     await eventually("the admin server", async () => {
       const answer = await askAdmin(port, "/livez").catch(() => null);

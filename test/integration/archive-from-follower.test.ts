@@ -8,16 +8,16 @@ import { lastArchived } from "../../src/backup/archive.ts";
 import { askFourLetterWord } from "../support/clients/four-letter-word.ts";
 import { connectStringOf } from "../support/ensemble/member-layout.ts";
 import { findFreePorts } from "../support/processes/ports.ts";
-import { ServerGroup } from "../support/ensemble/server-group.ts";
+import { layOutSteady } from "../support/ensemble/presets.ts";
+import { eventually } from "../support/eventually.ts";
 import { connect } from "../support/strict-client.ts";
 import { CommandRun } from "./support/command-run.ts";
-import { eventually } from "./support/test-ensemble.ts";
 
 const VOTERS = [1, 2, 3];
 
 test("an archive can be fed by a follower", { timeout: 120_000 }, async () => {
   const [observerMasterPort = 0] = await findFreePorts(1);
-  const group = await ServerGroup.layOut(
+  const group = await layOutSteady(
     3,
     { observerMasterPort, reconfigEnabled: "true" },
     { hasOwnAddresses: true },
@@ -40,14 +40,14 @@ test("an archive can be fed by a follower", { timeout: 120_000 }, async () => {
       const last = await lastArchived(store, await openArchive(store, name));
       return last !== null && last >= stat.czxid;
     });
-    const leader = group.member(await group.leader());
+    const leader = group.member(await group.whenLed());
     const text = await askFourLetterWord("127.0.0.1", leader.ports.client, "mntr");
     expect(text).toMatch(/^zk_synced_observers\s+0$/mu);
     await client.close();
     archiver.child.kill("SIGINT");
     expect(await archiver.exit).toBe(0);
   } finally {
-    await group.remove();
+    await group.dispose();
     rmSync(folder, { recursive: true, force: true });
   }
 });

@@ -10,7 +10,8 @@ import { formatHex } from "../../src/wire/index.ts";
 import { SmallS3, refuse } from "../backup/support/small-s3.ts";
 import { connect } from "../support/strict-client.ts";
 import { CommandRun } from "./support/command-run.ts";
-import { TestEnsemble, eventually } from "./support/test-ensemble.ts";
+import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
+import { eventually } from "../support/eventually.ts";
 
 const MINUTE_MS = 60_000;
 

@@ -12,7 +12,8 @@ import { TreeRecovery } from "../../src/tree/index.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { connect } from "../support/strict-client.ts";
 import { CommandRun } from "./support/command-run.ts";
-import { TestEnsemble, eventually } from "./support/test-ensemble.ts";
+import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
+import { eventually } from "../support/eventually.ts";
 
 const PAIRS = 50;
 let ensemble: TestEnsemble;
@@ -103,15 +104,15 @@ test("restored data survives a kill of all servers right after their start", asy
     return recovery.tree.digest;
   };
   const restored = await digestOf(path.join(folder, "data"));
-  await ensemble.kill(...ensemble.ids);
-  await ensemble.wipe(...ensemble.ids);
+  await ensemble.kill(ensemble.ids);
+  await ensemble.wipe(ensemble.ids);
   for (const id of ensemble.ids) {
     const data = path.join(ensemble.member(id).dataFolder, "version-2");
     cpSync(path.join(folder, "data", "version-2"), data, { recursive: true });
     await ensemble.startServer(id);
   }
   await ensemble.whenServing();
-  await ensemble.kill(...ensemble.ids);
+  await ensemble.kill(ensemble.ids);
   for (const id of ensemble.ids) {
     expect(await digestOf(ensemble.member(id).dataFolder)).toBe(restored);
     await ensemble.startServer(id);

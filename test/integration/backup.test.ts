@@ -26,7 +26,8 @@ import { formatHex, payloadZxid } from "../../src/wire/index.ts";
 import { runCommand } from "../support/processes/run-command.ts";
 import { connect } from "../support/strict-client.ts";
 import { CommandRun } from "./support/command-run.ts";
-import { TestEnsemble, eventually } from "./support/test-ensemble.ts";
+import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
+import { eventually } from "../support/eventually.ts";
 import { ENTRY_POINT } from "../support/entry-point.ts";
 
 const PAIRS = 50;
@@ -222,8 +223,8 @@ describe("a deletion is undone in place", () => {
     const done = await run("restore", archive, restored, "--before", formatHex(created));
     expect(done.stderr).toBe("");
     expect(done.stdout).toContain(`(${formatHex(created - 1n)})`);
-    await ensemble.kill(...ensemble.ids);
-    await ensemble.wipe(...ensemble.ids);
+    await ensemble.kill(ensemble.ids);
+    await ensemble.wipe(ensemble.ids);
     for (const id of ensemble.ids) {
       const data = path.join(ensemble.member(id).dataFolder, "version-2");
       cpSync(path.join(restored, "version-2"), data, { recursive: true });
@@ -264,8 +265,8 @@ test("after a loss of archived transactions, the archive keeps both histories", 
     await client.close();
   };
   const restart = async (): Promise<void> => {
-    await ensemble.kill(...ensemble.ids);
-    await ensemble.wipe(...ensemble.ids);
+    await ensemble.kill(ensemble.ids);
+    await ensemble.wipe(ensemble.ids);
     for (const id of ensemble.ids) await ensemble.startServer(id);
     await ensemble.whenServing();
   };

@@ -10,7 +10,8 @@ import { runCommands } from "../cli/support/run-commands.ts";
 import { runCommand } from "../support/processes/run-command.ts";
 import { connect } from "../support/strict-client.ts";
 import { CommandRun } from "./support/command-run.ts";
-import { TestEnsemble, eventually } from "./support/test-ensemble.ts";
+import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
+import { eventually } from "../support/eventually.ts";
 import { ENTRY_POINT } from "../support/entry-point.ts";
 
 const TOPICS = 1500;

@@ -7,8 +7,9 @@ import { appendFileSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { afterEach, describe, expect, test } from "vitest";
 import { connect } from "../support/strict-client.ts";
-import { TestEnsemble, eventually } from "./support/test-ensemble.ts";
-import { dumpTree, formatDump } from "./support/tree-dump.ts";
+import { dumpTree, formatDump } from "../support/checks/tree-dump.ts";
+import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
+import { eventually } from "../support/eventually.ts";
 
 const explicit = {
   "ensemble.bootstrap": "explicit",
@@ -60,8 +61,8 @@ describe("An ensemble with explicit bootstrap", () => {
   test("forms no quorum when two of three disks are empty, and reports why", async () => {
     ensemble = await TestEnsemble.start(3, explicit);
     await write("/before", [1, 2, 3]);
-    await ensemble.kill(1, 2, 3);
-    await ensemble.wipe(2, 3);
+    await ensemble.kill([1, 2, 3]);
+    await ensemble.wipe([2, 3]);
     for (const id of [1, 2, 3]) await ensemble.startServer(id);
     await eventually("everybody says why", async () => {
       const all = await Promise.all([1, 2, 3].map((id) => causes(ensemble, id).catch(() => null)));
@@ -79,7 +80,7 @@ describe("An ensemble with explicit bootstrap", () => {
     await expect(ensemble.whenLed([1, 2, 3], 3000)).rejects.toThrow("leads");
     expect(volumeOf(ensemble, 2)).toMatchObject({ isIncomplete: true });
     // A crash in the meantime does not make an empty disk a voter either.
-    await ensemble.kill(2, 3);
+    await ensemble.kill([2, 3]);
     for (const id of [2, 3]) await ensemble.startServer(id);
     await expect(ensemble.whenLed([1, 2, 3], 3000)).rejects.toThrow("leads");
   });

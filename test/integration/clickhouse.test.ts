@@ -3,7 +3,7 @@ import { describe, expect, test } from "vitest";
 import { ErrorCode, KeeperOpCode, OpCode } from "../../src/wire/index.ts";
 import type { JuteWriter } from "../../src/wire/index.ts";
 import { RawClient, body, dataOf, pathOf } from "./support/raw-client.ts";
-import { TestEnsemble } from "./support/test-ensemble.ts";
+import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 
 const removal = (path: string) => (writer: JuteWriter) => {
   writer.writeString(path);

@@ -3,7 +3,8 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { connect } from "../../src/index.ts";
 import type { EnsembleClient, WatchEvent } from "../../src/index.ts";
 import { Cable } from "./support/cable.ts";
-import { TestEnsemble, eventually } from "./support/test-ensemble.ts";
+import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
+import { eventually } from "../support/eventually.ts";
 
 let ensemble: TestEnsemble;
 let admin: EnsembleClient;

@@ -4,7 +4,7 @@ import { connect } from "../../src/client/index.ts";
 import type { EnsembleClient } from "../../src/client/index.ts";
 import { askFourLetterWord, askServerMode } from "../support/clients/four-letter-word.ts";
 import { DISTANCE_MS, siteLayouts, withSites } from "./support/sites.ts";
-import type { TestEnsemble } from "./support/test-ensemble.ts";
+import type { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 
 vi.setConfig({ testTimeout: 180_000 });
 
@@ -55,12 +55,12 @@ test("a distant observer serves clients; the voters do not need it, but it needs
     expect(await write(ensemble, 4, "from afar")).toBeGreaterThan(ROUND_TRIP_MS_MIN);
     expect(await read(ensemble, 1)).toBe("from afar");
 
-    await ensemble.kill(3, 4);
+    await ensemble.kill([3, 4]);
     await write(ensemble, 1, "two of four");
     await ensemble.startServer(4);
     expect(await read(ensemble, 4)).toBe("two of four");
 
-    await ensemble.kill(1, 2);
+    await ensemble.kill([1, 2]);
     await expectNoService(ensemble, 4);
   });
 });
@@ -69,7 +69,7 @@ test("three groups survive a silent site that has most servers, but not two lost
   await withSites(siteLayouts.groups, async (ensemble) => {
     expect(await write(ensemble, 1, "before")).toBeGreaterThan(ROUND_TRIP_MS_MIN);
 
-    await ensemble.pause(1, 2, 3);
+    await ensemble.pause([1, 2, 3]);
     expect(await read(ensemble, 4)).toBe("before");
     expect(await write(ensemble, 5, "two of five")).toBeGreaterThan(ROUND_TRIP_MS_MIN);
     const leader = await ensemble.whenLed([4, 5]);
@@ -89,7 +89,7 @@ test("a site without weight does not lead, is not needed, and cannot serve alone
     expect(await ensemble.whenLed()).toBe(1);
     expect(await write(ensemble, 3, "from afar")).toBeGreaterThan(ROUND_TRIP_MS_MIN);
 
-    await ensemble.pause(2, 3);
+    await ensemble.pause([2, 3]);
     await write(ensemble, 1, "one of three");
     for (const id of [2, 3]) ensemble.resume(id);
     expect(await read(ensemble, 2)).toBe("one of three");

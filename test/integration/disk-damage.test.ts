@@ -10,8 +10,9 @@ import { askFourLetterWord } from "../support/clients/four-letter-word.ts";
 import { hasLogged } from "../support/checks/has-logged.ts";
 import { describeWithDiskFaults, diskFaults } from "../support/disk-faults.ts";
 import { connect } from "../support/strict-client.ts";
-import { TestEnsemble, eventually } from "./support/test-ensemble.ts";
-import { dumpTree, formatDump } from "./support/tree-dump.ts";
+import { dumpTree, formatDump } from "../support/checks/tree-dump.ts";
+import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
+import { eventually } from "../support/eventually.ts";
 
 const WRITES = 60;
 const TEST_TIMEOUT_MS = 120_000;
@@ -26,7 +27,7 @@ async function start(count: number): Promise<TestEnsemble> {
 async function startWithFaults(who: "leader" | "follower") {
   const disks = [1, 2, 3].map(() => diskFaults());
   const envOf = (id: number) => disks[id - 1]!.env;
-  const ensemble = await TestEnsemble.start(3, { preAllocSize: 64 }, [], envOf);
+  const ensemble = await TestEnsemble.start(3, { preAllocSize: 64 }, { envOf });
   onTestFinished(() => ensemble.dispose());
   const [follower] = await ensemble.followers();
   const hurt = who === "leader" ? await ensemble.whenLed() : follower!;
@@ -103,7 +104,7 @@ describe("A damaged history", () => {
     expect(await metric(ensemble, hurt!, "ensemble_resyncing_after_damage")).toBe(0);
 
     const after = await write(ensemble, "/after", [hurt!]);
-    await ensemble.kill(...ensemble.ids);
+    await ensemble.kill(ensemble.ids);
     for (const id of ensemble.ids) await ensemble.startServer(id);
     await ensemble.whenServing();
     await expectAll(ensemble, hurt!, [...before, ...after]);
@@ -120,7 +121,7 @@ describe("A damaged history", () => {
       await ensemble.kill(away!);
       // Acknowledged by the leader and by the follower whose history will be damaged.
       const paths = await write(ensemble, "/acknowledged", [leader]);
-      await ensemble.kill(hurt!, leader);
+      await ensemble.kill([hurt!, leader]);
       damageLog(ensemble, hurt!);
       await ensemble.startServer(hurt!);
       await ensemble.startServer(away!);

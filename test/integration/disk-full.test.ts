@@ -16,7 +16,7 @@ import type { MemberLayout } from "../support/ensemble/member-layout.ts";
 import { describeWithSmallDisks, smallDisk } from "../support/small-disk.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { connect } from "../support/strict-client.ts";
-import { eventually } from "./support/test-ensemble.ts";
+import { eventually } from "../support/eventually.ts";
 
 const MiB = 1024 * 1024;
 const WRITE_BYTES = 20_000;

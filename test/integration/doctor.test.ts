@@ -11,7 +11,7 @@ import { waitUntilServing } from "../support/processes/server-process.ts";
 import { describeWithSmallDisks, smallDisk } from "../support/small-disk.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { runDoctor } from "./support/run-doctor.ts";
-import { TestEnsemble } from "./support/test-ensemble.ts";
+import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 
 const GOOD: ZooCfg = { "autopurge.purgeInterval": 1, "4lw.commands.whitelist": "*" };
 
@@ -25,7 +25,7 @@ async function layOut(config: ZooCfg = {}) {
 }
 
 async function layOutWithAdmin(config: ZooCfg, prepare?: (ensemble: TestEnsemble) => void) {
-  const ensemble = await TestEnsemble.layOut(3, { ...GOOD, syncLimit: 40, ...config }, []);
+  const ensemble = await TestEnsemble.layOut(3, { ...GOOD, syncLimit: 40, ...config });
   onTestFinished(() => ensemble.dispose());
   for (const id of ensemble.ids) {
     const [port] = await findFreePorts(1);
@@ -158,7 +158,7 @@ test("a running ensemble: healthy, then misused, then without a quorum", async (
   expect(brief.gaps("too-large")).toContain("the walk of the tree has ended after 3 nodes");
   await Promise.all(clients.map((one) => one.close()));
 
-  await ensemble.kill(1, 2);
+  await ensemble.kill([1, 2]);
   const quorumless = async () => runDoctor(...servers, "--skip", "disk-slow");
   await expect.poll(async () => (await quorumless()).exitCode, { timeout: 60_000 }).toBe(4);
   const down = await quorumless();
@@ -178,7 +178,9 @@ test("servers that differ from each other are named", async () => {
   const late = "const{now}=Date;Date.now=()=>now()-3600e3";
   await ensemble.startServer(1);
   await ensemble.startServer(2, {
-    NODE_OPTIONS: `--import=data:text/javascript,${encodeURI(late)}`,
+    env: {
+      NODE_OPTIONS: `--import=data:text/javascript,${encodeURI(late)}`,
+    },
   });
   await whenServing(ensemble, [1, 2]);
   const [one, two, three] = ensemble.ids.map((id) => ensemble.connectString([id]));

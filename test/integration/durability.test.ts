@@ -8,8 +8,8 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { randomInt, seededRandom } from "../../src/base/index.ts";
 import { OpCode } from "../../src/wire/index.ts";
 import { RawClient, body, request } from "./support/raw-client.ts";
-import { TestEnsemble } from "./support/test-ensemble.ts";
-import { dumpTree, formatDump } from "./support/tree-dump.ts";
+import { dumpTree, formatDump } from "../support/checks/tree-dump.ts";
+import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 import { findViolations } from "./support/write-history.ts";
 import { Workload } from "./support/workload.ts";
 
@@ -67,7 +67,7 @@ describe("An ensemble of three under load", () => {
     async () => {
       const load = await Workload.start(ensemble.connectString(), "/blackout");
       await load.progress(60);
-      await ensemble.kill(...ensemble.ids);
+      await ensemble.kill(ensemble.ids);
       for (const id of ensemble.ids) await ensemble.startServer(id);
       await ensemble.whenServing();
       await load.progress(20);
@@ -79,7 +79,7 @@ describe("An ensemble of three under load", () => {
     const leader = await ensemble.whenLed();
     const followers = await ensemble.followers();
     const { client } = await RawClient.open(ensemble.clientPort(leader));
-    await ensemble.pause(...followers);
+    await ensemble.pause(followers);
     // The server answers closeSession by ending the connection. It must not send the earlier
     // replies when it does so.
     client.write(

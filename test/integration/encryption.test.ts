@@ -10,8 +10,9 @@ import { connect } from "../support/strict-client.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { CommandRun } from "./support/command-run.ts";
 import { startInProcess } from "./support/in-process-server.ts";
-import { TestEnsemble, eventually } from "./support/test-ensemble.ts";
-import { dumpTree } from "./support/tree-dump.ts";
+import { dumpTree } from "../support/checks/tree-dump.ts";
+import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
+import { eventually } from "../support/eventually.ts";
 
 const KEY = "ensemble.encryption.keyFile";
 const patient = { timeout: 180_000 };

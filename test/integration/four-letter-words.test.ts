@@ -8,7 +8,8 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { OpCode } from "../../src/wire/index.ts";
 import { askFourLetterWord } from "../support/clients/four-letter-word.ts";
 import { RawClient, body } from "./support/raw-client.ts";
-import { TestEnsemble, eventually } from "./support/test-ensemble.ts";
+import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
+import { eventually } from "../support/eventually.ts";
 
 describe("A server that receives a four-letter word", () => {
   let ensemble: TestEnsemble;
@@ -125,7 +126,7 @@ describe("A server that receives a four-letter word", () => {
   });
 
   test("reports that it is not serving when there is no quorum", async () => {
-    await ensemble.kill(...ensemble.ids.filter((id) => id !== follower));
+    await ensemble.kill(ensemble.ids.filter((id) => id !== follower));
     const notServing = "This ZooKeeper instance is not currently serving requests\n";
     await eventually("not serving", async () => (await ask("srvr", follower)) === notServing);
     expect(await ask("mntr", follower)).toBe(notServing);

@@ -16,7 +16,7 @@ import { attackPeerPort, clientAttacks } from "./support/attacks.ts";
 import { Bystander, p99Of } from "./support/bystander.ts";
 import { settledMemory } from "./support/memory-of.ts";
 import type { Memory } from "./support/memory-of.ts";
-import { TestEnsemble } from "./support/test-ensemble.ts";
+import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 
 const QUIET_MS = 3000;
 /** Milliseconds until the sessions that attacks leave behind have expired. */
@@ -39,7 +39,7 @@ const { values } = parseArgs({
 const seed = Number(values.seed);
 const random = seededRandom(seed);
 const flags = ["--inspect=127.0.0.1:0"];
-const servers = await TestEnsemble.start(3, { maxClientCnxns: 0 }, flags);
+const servers = await TestEnsemble.start(3, { maxClientCnxns: 0 }, { nodeFlags: flags });
 
 const quietMs: number[] = [];
 const attackedMs: number[] = [];

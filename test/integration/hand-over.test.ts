@@ -5,8 +5,9 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { askAdmin } from "../support/clients/admin-client.ts";
 import { connect } from "../support/strict-client.ts";
-import { TestEnsemble, eventually } from "./support/test-ensemble.ts";
-import { dumpTree, formatDump } from "./support/tree-dump.ts";
+import { dumpTree, formatDump } from "../support/checks/tree-dump.ts";
+import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
+import { eventually } from "../support/eventually.ts";
 import { Workload } from "./support/workload.ts";
 import { findViolations } from "./support/write-history.ts";
 

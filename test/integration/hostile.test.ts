@@ -9,7 +9,7 @@ import { attackPeerPort, clientAttacks, sendOpcodes } from "./support/attacks.ts
 import type { Attack } from "./support/attacks.ts";
 import { Bystander } from "./support/bystander.ts";
 import { settledMemory } from "./support/memory-of.ts";
-import { TestEnsemble } from "./support/test-ensemble.ts";
+import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 
 const SEED = 1;
 /** Milliseconds until the sessions that an attack leaves behind have expired. */
@@ -24,7 +24,11 @@ describe("Servers under attack", () => {
   let leader: number;
 
   beforeAll(async () => {
-    servers = await TestEnsemble.start(3, { maxClientCnxns: 0 }, ["--inspect=127.0.0.1:0"]);
+    servers = await TestEnsemble.start(
+      3,
+      { maxClientCnxns: 0 },
+      { nodeFlags: ["--inspect=127.0.0.1:0"] },
+    );
     leader = await servers.whenLed();
   });
 

@@ -13,7 +13,7 @@ import { superUser } from "../support/checks/tree-dump.ts";
 import { connect } from "../support/strict-client.ts";
 import { CommandRun } from "./support/command-run.ts";
 import { RawClient } from "./support/raw-client.ts";
-import { TestEnsemble } from "./support/test-ensemble.ts";
+import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 
 vi.mock(import("node:dns"), { spy: true });
 

@@ -8,8 +8,9 @@ import { OpCode } from "../../src/wire/index.ts";
 import { hasLogged } from "../support/checks/has-logged.ts";
 import { connect } from "../support/strict-client.ts";
 import { RawClient, body, request } from "./support/raw-client.ts";
-import { TestEnsemble, eventually } from "./support/test-ensemble.ts";
-import { dumpTree, formatDump } from "./support/tree-dump.ts";
+import { dumpTree, formatDump } from "../support/checks/tree-dump.ts";
+import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
+import { eventually } from "../support/eventually.ts";
 
 /** Number of transactions that a leader keeps in memory for learners that lag. */
 const COMMIT_LOG_COUNT = 500;
@@ -103,7 +104,7 @@ describe("A server that comes back", () => {
       const others = await ensemble.followers();
       const lost = `/lost-${String(goesOn)}`;
       const { client } = await RawClient.open(ensemble.clientPort(deposed));
-      await ensemble.pause(...others);
+      await ensemble.pause(others);
       client.write(
         Buffer.concat([
           request(1, OpCode.create, body.create(lost)),
@@ -116,7 +117,7 @@ describe("A server that comes back", () => {
       await ensemble.kill(deposed);
       expect(client.unreadCount).toBe(0);
       // Kills the followers too, so that they never read the proposals that wait in their sockets.
-      await ensemble.kill(...others);
+      await ensemble.kill(others);
       for (const id of others) await ensemble.startServer(id);
       await ensemble.whenServing(others);
       if (goesOn) await write(10, others);
@@ -139,7 +140,7 @@ describe("A server that comes back", () => {
     const deposed = await ensemble.whenLed();
     const others = await ensemble.followers();
     const { client } = await RawClient.open(ensemble.clientPort(deposed));
-    await ensemble.pause(...others);
+    await ensemble.pause(others);
     client.write(request(1, OpCode.create, body.create("/sent-out")));
     await eventually("the proposal is logged", () =>
       hasLogged(ensemble.member(deposed), "/sent-out"),

@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { Perms } from "../../src/client/index.ts";
 import { connect } from "../support/strict-client.ts";
-import { TestEnsemble } from "./support/test-ensemble.ts";
+import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 
 let ensemble: TestEnsemble;
 

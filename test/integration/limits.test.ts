@@ -19,7 +19,8 @@ import {
   writeQuorumPacket,
 } from "../../src/wire/index.ts";
 import { RawClient, body, dataOf, framed, request } from "./support/raw-client.ts";
-import { TestEnsemble, eventually } from "./support/test-ensemble.ts";
+import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
+import { eventually } from "../support/eventually.ts";
 
 const CONNECTIONS_MAX = 20;
 const FRAME_BYTES_MAX = 0xfffff;

@@ -6,7 +6,8 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { CreateMode, ErrorCode, OpCode, openAcl, writeMultiRequest } from "../../src/wire/index.ts";
 import type { ConnectResponse, JuteWriter } from "../../src/wire/index.ts";
 import { RawClient, body } from "./support/raw-client.ts";
-import { TestEnsemble, eventually } from "./support/test-ensemble.ts";
+import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
+import { eventually } from "../support/eventually.ts";
 
 const TICK_MS = 500;
 const MIN_TIMEOUT_MS = 2 * TICK_MS;

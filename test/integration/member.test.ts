@@ -5,32 +5,30 @@
  */
 import { readFileSync } from "node:fs";
 import path from "node:path";
-import { describe, expect, onTestFinished, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import { askAdmin, askAdminJson } from "../support/clients/admin-client.ts";
-import { MemberPods } from "./support/member-pods.ts";
-import type { Role } from "./support/member-pods.ts";
-import { eventually } from "./support/test-ensemble.ts";
+import type { ServerRole } from "../../src/wire/index.ts";
+import { form, layOutPods } from "../support/ensemble/pods.ts";
+import type { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
+import { eventually } from "../support/eventually.ts";
 
 const timeout = 120_000;
 
-async function prepare(count: number): Promise<MemberPods> {
-  const pods = await MemberPods.prepare(count);
-  onTestFinished(() => pods.dispose());
-  return pods;
-}
-
-function roles(...ids: readonly number[]): Record<number, Role> {
+function roles(...ids: readonly number[]): Record<number, ServerRole> {
   return Object.fromEntries(ids.map((id) => [id, "participant"] as const));
 }
 
 /** Returns the ids of the voters, as a member knows them. */
-async function votersSeenBy(pods: MemberPods, id: number): Promise<string[]> {
-  const { current_config } = await askAdminJson(pods.ports(id).admin, "/commands/voting_view");
+async function votersSeenBy(pods: TestEnsemble, id: number): Promise<string[]> {
+  const { current_config } = await askAdminJson(
+    pods.member(id).ports.admin,
+    "/commands/voting_view",
+  );
   return Object.keys(current_config as object);
 }
 
-function volumeOf(pods: MemberPods, id: number): Record<string, unknown> {
-  const file = path.join(pods.dataFolder(id), "version-2", "volume.json");
+function volumeOf(pods: TestEnsemble, id: number): Record<string, unknown> {
+  const file = path.join(pods.member(id).dataFolder, "version-2", "volume.json");
   return JSON.parse(readFileSync(file, "utf8")) as Record<string, unknown>;
 }
 
@@ -39,29 +37,32 @@ describe("The members of an ensemble", () => {
     "form it, add a fourth member, and restore a member that lost its volume",
     { timeout },
     async () => {
-      const pods = await prepare(4);
-      await pods.form(1, 2, 3);
-      expect(volumeOf(pods, 1)).toMatchObject({ ensembleId: pods.ensembleUid });
-      const client = await pods.client(1, 2, 3);
+      const { pods, configMap } = await layOutPods(4);
+      await form({ pods, configMap }, [1, 2, 3]);
+      expect(volumeOf(pods, 1)).toMatchObject({ ensembleId: configMap.ensembleUid });
+      const client = await pods.client([1, 2, 3]);
       await client.create("/kept", "x");
 
       // The operator starts another member, which finds the others and gets their data.
-      pods.write([1, 2, 3, 4], { ...roles(1, 2, 3), 4: "observer" });
-      await pods.start(4);
+      configMap.write([1, 2, 3, 4], { ...roles(1, 2, 3), 4: "observer" });
+      await pods.startServer(4);
       await pods.whenServing(4);
       const { version } = await client.getConfig();
-      await client.reconfigure({ add: [pods.line(4, "participant")] }, { fromVersion: version });
+      await client.reconfigure(
+        { add: [pods.serverLine(4, "participant")] },
+        { fromVersion: version },
+      );
       await eventually("it votes", async () => (await votersSeenBy(pods, 4)).includes("4"));
 
       // The operator's configuration for this member is out of date by now.
       await pods.kill(4);
-      await pods.start(4);
+      await pods.startServer(4);
       await pods.whenServing(4);
       expect(await votersSeenBy(pods, 4)).toEqual(["1", "2", "3", "4"]);
 
       await pods.kill(2);
-      pods.wipe(2);
-      await pods.start(2);
+      await pods.wipe(2);
+      await pods.startServer(2);
       await pods.whenServing(2);
       expect(volumeOf(pods, 2)).toMatchObject({ isIncomplete: false });
       const own = await pods.client(2);
@@ -74,22 +75,22 @@ describe("The members of an ensemble", () => {
     "form it although a founder starts late, and do not form a second one",
     { timeout },
     async () => {
-      const pods = await prepare(3);
-      pods.write([1, 2, 3], roles(1, 2, 3), [1, 2, 3]);
-      await pods.start(3);
-      await pods.start(1);
-      await pods.whenServing(1, 3);
-      await (await pods.client(1, 3)).create("/kept", "x");
-      await pods.start(2);
+      const { pods, configMap } = await layOutPods(3);
+      configMap.write([1, 2, 3], roles(1, 2, 3), [1, 2, 3]);
+      await pods.startServer(3);
+      await pods.startServer(1);
+      await pods.whenServing([1, 3]);
+      await (await pods.client([1, 3])).create("/kept", "x");
+      await pods.startServer(2);
       await pods.whenServing(2);
 
       // The ensemble has formed, so a majority of empty volumes must not form another one.
-      pods.write([1, 2, 3], roles(1, 2, 3));
-      await pods.kill(1, 2, 3);
-      pods.wipe(1, 2);
-      await pods.start(1, 2);
+      configMap.write([1, 2, 3], roles(1, 2, 3));
+      await pods.kill([1, 2, 3]);
+      await pods.wipe([1, 2]);
+      for (const id of [1, 2]) await pods.startServer(id);
       await eventually("they say why", async () => {
-        const answer = await askAdmin(pods.ports(2).admin, "/readyz").catch(() => null);
+        const answer = await askAdmin(pods.member(2).ports.admin, "/readyz").catch(() => null);
         return answer?.body.includes("too-few-whole-disks") === true;
       });
       expect(await pods.mode(1)).toBeUndefined();
@@ -98,18 +99,18 @@ describe("The members of an ensemble", () => {
   );
 
   test("grow from one to three, and keep the data", { timeout }, async () => {
-    const pods = await prepare(3);
-    await pods.form(1);
+    const { pods, configMap } = await layOutPods(3);
+    await form({ pods, configMap }, [1]);
     const client = await pods.client(1);
     await client.create("/kept", "x");
     const members = roles(1);
     for (const id of [2, 3]) {
-      pods.write([id], { ...members, [id]: "observer" });
-      await pods.start(id);
+      configMap.write([id], { ...members, [id]: "observer" });
+      await pods.startServer(id);
       await pods.whenServing(id);
       // An observer cannot acknowledge its own promotion, and there may be no majority without it.
       // The request is therefore repeated.
-      const add = { add: [pods.line(id, "participant")] };
+      const add = { add: [pods.serverLine(id, "participant")] };
       await eventually("it is admitted", async () => {
         await client.reconfigure(add).catch(() => undefined);
         return (await votersSeenBy(pods, id)).includes(String(id));
@@ -117,32 +118,32 @@ describe("The members of an ensemble", () => {
       members[id] = "participant";
     }
     await pods.process(1).stop();
-    await pods.whenServing(2, 3);
-    const others = await pods.client(2, 3);
+    await pods.whenServing([2, 3]);
+    const others = await pods.client([2, 3]);
     expect((await others.getData("/kept")).data?.toString()).toBe("x");
   });
 
   test("refuse a volume of another ensemble, and leave it unchanged", { timeout }, async () => {
-    const pods = await prepare(1);
-    await pods.form(1);
+    const { pods, configMap } = await layOutPods(1);
+    await form({ pods, configMap }, [1]);
     await pods.process(1).stop();
     const before = volumeOf(pods, 1);
-    pods.ensembleUid = "5f1f3b9a-0000-4000-8000-000000000002";
-    pods.write([1], roles(1), [1]);
-    await pods.start(1);
+    configMap.ensembleUid = "5f1f3b9a-0000-4000-8000-000000000002";
+    configMap.write([1], roles(1), [1]);
+    await pods.startServer(1);
     expect(await pods.process(1).exited).toBe("exit code 65");
     expect(volumeOf(pods, 1)).toEqual(before);
   });
 
   test("hand over the leadership when the leader is stopped", { timeout }, async () => {
-    const pods = await prepare(3);
-    await pods.form(1, 2, 3);
-    const leader = await pods.whenLed(1, 2, 3);
+    const { pods, configMap } = await layOutPods(3);
+    await form({ pods, configMap }, [1, 2, 3]);
+    const leader = await pods.whenLed([1, 2, 3]);
     const others = [1, 2, 3].filter((id) => id !== leader);
     const clients = await Promise.all(others.map((id) => pods.client(id)));
     await pods.process(leader).stop();
-    expect(others).toContain(await pods.whenLed(...others));
-    expect(pods.log(leader)).toContain("The leadership was handed over");
+    expect(others).toContain(await pods.whenLed(others));
+    expect(pods.logText(leader)).toContain("The leadership was handed over");
     for (const client of clients) expect(client.state).toBe("connected");
   });
 
@@ -150,10 +151,10 @@ describe("The members of an ensemble", () => {
     "apply live settings at once, and report the settings that need a restart",
     { timeout },
     async () => {
-      const pods = await prepare(1);
-      await pods.form(1);
+      const { pods, configMap } = await layOutPods(1);
+      await form({ pods, configMap }, [1]);
       const client = await pods.client(1);
-      const { admin } = pods.ports(1);
+      const { admin } = pods.member(1).ports;
       const stateOf = async (): Promise<Record<string, unknown>> =>
         (await askAdminJson(admin, "/commands/member_state"))["settings"] as Record<
           string,
@@ -161,8 +162,8 @@ describe("The members of an ensemble", () => {
         >;
       const { digest: first } = await stateOf();
       const edit = (settings: Record<string, string | undefined>): void => {
-        pods.settings = settings;
-        pods.write([1], roles(1));
+        configMap.settings = settings;
+        configMap.write([1], roles(1));
       };
 
       edit({ maxClientCnxns: "77" });
@@ -176,7 +177,7 @@ describe("The members of an ensemble", () => {
 
       edit({ maxClientCnxns: "78", maxCnxns: "many" });
       await eventually("it refuses them", () =>
-        Promise.resolve(pods.log(1).includes("maxCnxns: expected a whole number")),
+        Promise.resolve(pods.logText(1).includes("maxCnxns: expected a whole number")),
       );
       expect(await stateOf()).toEqual(second);
 
@@ -194,7 +195,7 @@ describe("The members of an ensemble", () => {
 
       const waiting = await stateOf();
       await pods.kill(1);
-      await pods.start(1);
+      await pods.startServer(1);
       await pods.whenServing(1);
       expect(await stateOf()).toEqual({ ...waiting, awaiting_restart: [] });
     },

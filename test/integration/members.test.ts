@@ -2,11 +2,11 @@
  * The operator's requests to real members: reports, the committed membership and its changes, and
  * hand-overs.
  */
-import { describe, expect, onTestFinished, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import { NetworkMemberAccess } from "../../src/operator/index.ts";
-import { MemberPods, operatorPassword } from "./support/member-pods.ts";
-import type { Role } from "./support/member-pods.ts";
-import { eventually } from "./support/test-ensemble.ts";
+import type { ServerRole } from "../../src/wire/index.ts";
+import { form, layOutPods, operatorPassword } from "../support/ensemble/pods.ts";
+import { eventually } from "../support/eventually.ts";
 
 const timeout = 120_000;
 const never = new AbortController().signal;
@@ -16,27 +16,26 @@ const refused = { code: "MEMBERS_REFUSED" };
  * Forms an ensemble of three members, with room for more; returns the operator's access to them.
  */
 async function formThree(count = 3) {
-  const pods = await MemberPods.prepare(count);
-  onTestFinished(() => pods.dispose());
-  await pods.form(1, 2, 3);
+  const { pods, configMap } = await layOutPods(count);
+  await form({ pods, configMap }, [1, 2, 3]);
   const access = new NetworkMemberAccess({
-    portsOf: (_, sid) => pods.ports(sid),
-    lineOf: (_, sid, role) => pods.line(sid, role),
+    portsOf: (_, sid) => pods.member(sid).ports,
+    lineOf: (_, sid, role) => pods.serverLine(sid, role),
   });
   const targetOf = (...sids: readonly number[]) => ({
-    ensemble: pods.ensemble,
+    ensemble: configMap.ensemble,
     members: sids.map((sid) => ({ sid, podIp: "127.0.0.1" })),
     adminPassword: operatorPassword,
     imported: null,
   });
-  return { pods, access, targetOf };
+  return { pods, configMap, access, targetOf };
 }
 
 describe("The members' reports", () => {
   test("contain each member's role, last zxid, lag and configuration", { timeout }, async () => {
-    const { pods, access, targetOf } = await formThree();
-    const leader = await pods.whenLed(1, 2, 3);
-    const client = await pods.client(1, 2, 3);
+    const { pods, configMap, access, targetOf } = await formThree();
+    const leader = await pods.whenLed([1, 2, 3]);
+    const client = await pods.client([1, 2, 3]);
     for (let count = 0; count < 10; count++) await client.create(`/node-${count}`);
     await eventually("all have all", async () => {
       const reports = [...(await access.readReports(targetOf(1, 2, 3), never)).values()];
@@ -57,7 +56,7 @@ describe("The members' reports", () => {
         configVersion: 0x100000000n,
         voters: [1, 2, 3],
         isSynced: true,
-        ensembleUid: pods.ensembleUid,
+        ensembleUid: configMap.ensembleUid,
         diskProblem: null,
         settings: { digest: expect.stringMatching(/^[0-9a-f]+$/u), awaitsRestart: false },
         tls: {
@@ -70,14 +69,14 @@ describe("The members' reports", () => {
   });
 
   test("show the incomplete disk when the quorum is lost", { timeout }, async () => {
-    const { pods, access, targetOf } = await formThree();
-    await pods.kill(1, 2, 3);
-    pods.wipe(1, 2);
-    await pods.start(2, 3);
+    const { pods, configMap, access, targetOf } = await formThree();
+    await pods.kill([1, 2, 3]);
+    await pods.wipe([1, 2]);
+    for (const id of [2, 3]) await pods.startServer(id);
     const target = targetOf(1, 2, 3);
     await eventually("those who are left say so", async () => {
       const reports = await access.readReports(target, never);
-      const isKnown = reports.get(3)?.ensembleUid === pods.ensembleUid;
+      const isKnown = reports.get(3)?.ensembleUid === configMap.ensembleUid;
       return isKnown && reports.get(2)?.diskProblem === "incomplete";
     });
     const reports = await access.readReports(target, never);
@@ -93,24 +92,28 @@ describe("The members' reports", () => {
 
 describe("The committed membership", () => {
   test("changes only when the request names the current version", { timeout }, async () => {
-    const { pods, access, targetOf } = await formThree(4);
+    const { pods, configMap, access, targetOf } = await formThree(4);
     const target = targetOf(1, 2, 3);
     const before = (await access.readMembership(target, never))!;
-    const clientPorts = new Map([1, 2, 3].map((sid) => [sid, pods.ports(sid).client]));
+    const clientPorts = new Map([1, 2, 3].map((sid) => [sid, pods.member(sid).ports.client]));
     const version = 0x100000000n;
     expect(before).toEqual({ version, voters: [1, 2, 3], observers: [], clientPorts });
-    const roles: Record<number, Role> = { 1: "participant", 2: "participant", 3: "participant" };
-    pods.write([4], { ...roles, 4: "observer" });
-    await pods.start(4);
+    const roles: Record<number, ServerRole> = {
+      1: "participant",
+      2: "participant",
+      3: "participant",
+    };
+    configMap.write([4], { ...roles, 4: "observer" });
+    await pods.startServer(4);
     await pods.whenServing(4);
     const observer = { sid: 4, role: "observer", fromVersion: before.version } as const;
     await access.addMember(target, observer, never);
     const grown = (await access.readMembership(target, never))!;
     const misled = new NetworkMemberAccess({
       portsOf: (_, sid) => ({
-        ...pods.ports(sid),
+        ...pods.member(sid).ports,
         client: 1,
-        otherClient: [pods.ports(sid).client],
+        otherClient: [pods.member(sid).ports.client],
       }),
       lineOf: () => "",
     });
@@ -147,10 +150,10 @@ describe("The leadership", () => {
     async () => {
       const { pods, access, targetOf } = await formThree();
       const target = targetOf(1, 2, 3);
-      const from = await pods.whenLed(1, 2, 3);
+      const from = await pods.whenLed([1, 2, 3]);
       const [to = 0, down = 0] = [1, 2, 3].filter((id) => id !== from);
       await access.transferLeadership(target, { from, to }, never);
-      expect(await pods.whenLed(1, 2, 3)).toBe(to);
+      expect(await pods.whenLed([1, 2, 3])).toBe(to);
       await pods.kill(down);
       const failed = (change: { from: number; to: number }) =>
         expect(access.transferLeadership(target, change, never)).rejects;

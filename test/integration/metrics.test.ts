@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { OpCode } from "../../src/wire/index.ts";
 import { findFreePorts } from "../support/processes/ports.ts";
 import { RawClient, body } from "./support/raw-client.ts";
-import { TestEnsemble } from "./support/test-ensemble.ts";
+import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 
 describe("A server with Prometheus's metrics provider", () => {
   let ensemble: TestEnsemble;

@@ -5,7 +5,7 @@ import { ZkError } from "../../src/client/index.ts";
 import type { EnsembleClient } from "../../src/client/index.ts";
 import { Cable } from "./support/cable.ts";
 import { Site, mirrorOnce, soon, startMirror } from "./support/mirror-site.ts";
-import { TestEnsemble } from "./support/test-ensemble.ts";
+import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 
 vi.setConfig({ testTimeout: 180_000 });
 

@@ -5,7 +5,7 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { CreateMode, ErrorCode, OpCode } from "../../src/wire/index.ts";
 import { RawClient, body, request } from "./support/raw-client.ts";
-import { TestEnsemble } from "./support/test-ensemble.ts";
+import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 
 /** Small, so that one session can reach the limits that depend on it. */
 const frameBytesMax = 20_000;
@@ -17,7 +17,11 @@ describe("A server", () => {
   let ensemble: TestEnsemble;
 
   beforeAll(async () => {
-    ensemble = await TestEnsemble.start(3, { enforceQuota: true }, [], () => taking(frameBytesMax));
+    ensemble = await TestEnsemble.start(
+      3,
+      { enforceQuota: true },
+      { envOf: () => taking(frameBytesMax) },
+    );
   });
 
   afterAll(() => ensemble.dispose());
@@ -60,8 +64,8 @@ describe("A server", () => {
     const log = ensemble.log(await ensemble.whenLed());
     expect(log.filter(({ message }) => /^Ephemeral node refused/u.test(message))).toHaveLength(1);
     expect((await client.call(count + 1, OpCode.closeSession)).err).toBe(ErrorCode.ok);
-    await ensemble.kill(...ensemble.ids);
-    for (const id of ensemble.ids) await ensemble.startServer(id, taking(frameBytesMax));
+    await ensemble.kill(ensemble.ids);
+    for (const id of ensemble.ids) await ensemble.startServer(id, { env: taking(frameBytesMax) });
     await ensemble.whenServing();
   });
 
@@ -69,7 +73,7 @@ describe("A server", () => {
     const leader = await ensemble.whenLed();
     const [asked = 0, narrow = 0] = await ensemble.followers();
     await ensemble.kill(narrow);
-    await ensemble.startServer(narrow, taking(5000));
+    await ensemble.startServer(narrow, { env: taking(5000) });
     await ensemble.whenServing();
     for (const id of [asked, leader]) {
       const { client } = await RawClient.open(ensemble.clientPort(id));

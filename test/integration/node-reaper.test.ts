@@ -9,7 +9,8 @@ import {
 } from "../../src/wire/index.ts";
 import type { JuteWriter } from "../../src/wire/index.ts";
 import { RawClient, body, childrenOf, request } from "./support/raw-client.ts";
-import { TestEnsemble, eventually } from "./support/test-ensemble.ts";
+import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
+import { eventually } from "../support/eventually.ts";
 
 const ttlMs = 400;
 

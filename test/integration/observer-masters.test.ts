@@ -9,10 +9,12 @@ import { askFourLetterWord } from "../support/clients/four-letter-word.ts";
 import { connectStringOf } from "../support/ensemble/member-layout.ts";
 import { connectTo, expectSameTrees, moveSession } from "../support/checks/mixed-use.ts";
 import { findFreePorts } from "../support/processes/ports.ts";
-import { ServerGroup } from "../support/ensemble/server-group.ts";
+import { complaintsOf } from "../support/checks/complaints.ts";
+import { dumpTree } from "../support/checks/tree-dump.ts";
+import { layOutSteady } from "../support/ensemble/presets.ts";
+import type { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
+import { eventually } from "../support/eventually.ts";
 import { connect } from "../support/strict-client.ts";
-import { eventually } from "./support/test-ensemble.ts";
-import { dumpTree } from "./support/tree-dump.ts";
 import { Workload } from "./support/workload.ts";
 import { findViolations } from "./support/write-history.ts";
 
@@ -21,11 +23,11 @@ const VOTERS = [1, 2, 3];
 const OBSERVERS = [4, 5];
 
 describe("Observers of three voters", () => {
-  let group: ServerGroup;
+  let group: TestEnsemble;
 
   beforeAll(async () => {
     const [observerMasterPort = 0] = await findFreePorts(1);
-    group = await ServerGroup.layOut(
+    group = await layOutSteady(
       5,
       { observerMasterPort, initLimit: 10, syncLimit: 4, globalOutstandingLimit: 1000 },
       { observers: OBSERVERS, hasOwnAddresses: true },
@@ -33,7 +35,7 @@ describe("Observers of three voters", () => {
     await group.start("ensemble");
   }, TEST_TIMEOUT_MS);
 
-  afterAll(() => group.remove());
+  afterAll(() => group.dispose());
 
   const observersAddress = (): string => connectStringOf(OBSERVERS.map((id) => group.member(id)));
 
@@ -45,7 +47,7 @@ describe("Observers of three voters", () => {
 
   /** Returns the followers that are running. */
   async function followers(): Promise<number[]> {
-    const leader = await group.leader();
+    const leader = await group.whenLed();
     return VOTERS.filter((id) => id !== leader && group.isRunning(id));
   }
 
@@ -64,7 +66,7 @@ describe("Observers of three voters", () => {
 
   test("learn from the followers, not from the leader", async () => {
     await untilWithFollowers();
-    expect(await observersOf(await group.leader())).toBe(0);
+    expect(await observersOf(await group.whenLed())).toBe(0);
   });
 
   test(
@@ -72,7 +74,7 @@ describe("Observers of three voters", () => {
     { timeout: TEST_TIMEOUT_MS },
     async () => {
       const [follower = 0] = await followers();
-      const leader = await group.leader();
+      const leader = await group.whenLed();
       for (const [from, to] of [
         [4, 5],
         [5, 4],
@@ -87,7 +89,7 @@ describe("Observers of three voters", () => {
   );
 
   test("show all earlier writes after a sync", { timeout: TEST_TIMEOUT_MS }, async () => {
-    const writer = await connectTo(group, await group.leader());
+    const writer = await connectTo(group, await group.whenLed());
     const readers = await Promise.all(OBSERVERS.map((id) => connectTo(group, id)));
     await writer.create("/counter", "0");
     for (let count = 1; count <= 100; count++) {
@@ -106,7 +108,7 @@ describe("Observers of three voters", () => {
     async () => {
       const options = { sessionTimeoutMs: 3000 };
       const clients = await Promise.all(
-        OBSERVERS.map((id) => connect(group.addressOf(id), options)),
+        OBSERVERS.map((id) => connect(group.connectString(id), options)),
       );
       for (const client of clients)
         await client.create(`/idle-${client.sessionId}`, "", { mode: "ephemeral" });
@@ -121,7 +123,9 @@ describe("Observers of three voters", () => {
   /** Runs `hurt` under load. The observers' clients must lose neither writes nor sessions. */
   async function liveThrough(root: string, hurt: () => Promise<void>): Promise<void> {
     const options = { sessionTimeoutMs: 10_000 };
-    const owners = await Promise.all(OBSERVERS.map((id) => connect(group.addressOf(id), options)));
+    const owners = await Promise.all(
+      OBSERVERS.map((id) => connect(group.connectString(id), options)),
+    );
     const ids = owners.map(({ sessionId }) => sessionId);
     for (const owner of owners)
       await owner.create(`${root}-${owner.sessionId}`, "", { mode: "ephemeral" });
@@ -130,9 +134,9 @@ describe("Observers of three voters", () => {
     await hurt();
     await load.progress(40);
     const history = await load.finish();
-    expect(findViolations(history, await dumpTree(group.addressOf(await group.leader())))).toEqual(
-      [],
-    );
+    expect(
+      findViolations(history, await dumpTree(group.connectString(await group.whenLed()))),
+    ).toEqual([]);
     for (const [index, owner] of owners.entries()) {
       await owner.sync("/");
       expect(await owner.exists(`${root}-${owner.sessionId}`)).not.toBeNull();
@@ -149,7 +153,7 @@ describe("Observers of three voters", () => {
         const master = await busyFollower();
         await liveThrough(`/killed-${round}`, async () => {
           await group.kill([master]);
-          await group.untilServing(OBSERVERS);
+          await group.whenServing(OBSERVERS);
           await untilWithFollowers();
         });
         await group.start("ensemble", [master]);
@@ -162,7 +166,7 @@ describe("Observers of three voters", () => {
     "lose no writes or sessions when the leader is killed",
     { timeout: TEST_TIMEOUT_MS },
     async () => {
-      const leader = await group.leader();
+      const leader = await group.whenLed();
       await liveThrough("/leaderless", () => group.kill([leader]));
       await group.start("ensemble", [leader]);
       await expectSameTrees(group, group.ids);
@@ -173,7 +177,7 @@ describe("Observers of three voters", () => {
     "lose no writes or sessions when the leader hands over",
     { timeout: TEST_TIMEOUT_MS },
     async () => {
-      const leader = await group.leader();
+      const leader = await group.whenLed();
       await liveThrough("/handed-over", () => group.stop([leader]));
       await group.start("ensemble", [leader]);
       await expectSameTrees(group, group.ids);
@@ -181,6 +185,6 @@ describe("Observers of three voters", () => {
   );
 
   test("have caused no error in any server's log", async () => {
-    expect(await group.complaints()).toEqual([]);
+    expect(complaintsOf(group)).toEqual([]);
   });
 });

@@ -9,8 +9,8 @@ import { LoopbackOperator } from "../support/operator/loopback-operator.ts";
 import type { StatusSeen } from "../support/operator/loopback-operator.ts";
 import type { Json } from "../operator/kube/support/fake-api-server.ts";
 import { connect } from "../support/strict-client.ts";
-import { eventually } from "./support/test-ensemble.ts";
-import { dumpTree } from "./support/tree-dump.ts";
+import { dumpTree } from "../support/checks/tree-dump.ts";
+import { eventually } from "../support/eventually.ts";
 
 const ALL = [1, 2, 3];
 const SURVIVOR = 2;

@@ -13,7 +13,7 @@ import { afterEach, expect, test } from "vitest";
 import { findFreePorts } from "../support/processes/ports.ts";
 import { FakeApiServer } from "../operator/kube/support/fake-api-server.ts";
 import { logWatch } from "../support/secrets/log-watch.ts";
-import { eventually } from "./support/test-ensemble.ts";
+import { eventually } from "../support/eventually.ts";
 import { ENTRY_POINT } from "../support/entry-point.ts";
 
 const closers: (() => Promise<void> | void)[] = [];

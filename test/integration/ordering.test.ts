@@ -8,7 +8,7 @@ import { randomInt, seededRandom } from "../../src/base/index.ts";
 import { CreateMode, ErrorCode, OpCode, Xid } from "../../src/wire/index.ts";
 import { RawClient, body, childrenOf, dataOf, pathOf, request } from "./support/raw-client.ts";
 import type { RawReply } from "./support/raw-client.ts";
-import { TestEnsemble } from "./support/test-ensemble.ts";
+import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 
 const REQUESTS = 600;
 

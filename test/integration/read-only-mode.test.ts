@@ -7,7 +7,8 @@ import { connect } from "../../src/index.ts";
 import { askFourLetterWord } from "../support/clients/four-letter-word.ts";
 import { ErrorCode, OpCode } from "../../src/wire/index.ts";
 import { RawClient, body, dataOf } from "./support/raw-client.ts";
-import { TestEnsemble, eventually } from "./support/test-ensemble.ts";
+import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
+import { eventually } from "../support/eventually.ts";
 
 describe("A server without a quorum", () => {
   let ensemble: TestEnsemble;
@@ -29,7 +30,7 @@ describe("A server without a quorum", () => {
     const global = await RawClient.open(port(), { readOnly: true });
     expect(global.session.readOnly).toBe(false);
     await global.client.call(1, OpCode.create, body.create("/read", "me"));
-    await ensemble.kill(...others);
+    await ensemble.kill(others);
     await global.client.closed;
     await eventually("the server is in read-only mode", async () => (await mode()) === "ro");
 
@@ -85,7 +86,7 @@ describe("A server without a quorum", () => {
     const options = { readOnly: true, sessionTimeoutMs: 3000 };
     await using client = await connect(ensemble.connectString([survivor]), options);
     await client.create("/fallback", "kept");
-    await ensemble.kill(...others);
+    await ensemble.kill(others);
     await eventually("the client only reads", () => client.serverIsReadOnly);
     expect(String((await client.getData("/fallback")).data)).toBe("kept");
     await expect(client.delete("/fallback")).rejects.toMatchObject({ code: "notReadOnly" });

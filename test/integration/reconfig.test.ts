@@ -7,25 +7,34 @@ import { describe, expect, onTestFinished, test } from "vitest";
 import { connect } from "../../src/client/index.ts";
 import type { EnsembleClient, MembershipChange, Transport } from "../../src/client/index.ts";
 import { nodeTransport } from "../../src/client/transport-node.ts";
-import { ChangingEnsemble } from "./support/changing-ensemble.ts";
-import { eventually } from "./support/test-ensemble.ts";
-import { dumpTree, formatDump } from "./support/tree-dump.ts";
+import { dumpTree, formatDump } from "../support/checks/tree-dump.ts";
+import {
+  layOutReconfigurable,
+  reconfigure,
+  startListing,
+} from "../support/ensemble/reconfiguration.ts";
+import type { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
+import { eventually } from "../support/eventually.ts";
 import { Workload } from "./support/workload.ts";
 import { findViolations } from "./support/write-history.ts";
 
 const timeout = 180_000;
 
-async function start(count: number, folderCount: number, config = {}): Promise<ChangingEnsemble> {
-  const ensemble = await ChangingEnsemble.start(count, folderCount, config);
+/** Lays out `folderCount` servers, and starts the first `count` of them as an ensemble. */
+async function start(count: number, folderCount: number, config = {}): Promise<TestEnsemble> {
+  const ensemble = await layOutReconfigurable(folderCount, config);
   onTestFinished(() => ensemble.dispose());
+  const ids = ensemble.ids.slice(0, count);
+  for (const id of ids) await startListing(ensemble, id, ids);
+  await ensemble.whenServing(ids);
   return ensemble;
 }
 
 /** Starts a server that knows the members `ids`, and makes it a voter once it has the data. */
-async function join(ensemble: ChangingEnsemble, id: number, ids: readonly number[]): Promise<void> {
-  await ensemble.begin(id, [...ids, id], { [id]: "observer" });
+async function join(ensemble: TestEnsemble, id: number, ids: readonly number[]): Promise<void> {
+  await startListing(ensemble, id, [...ids, id], { [id]: "observer" });
   await ensemble.whenServing(id);
-  await ensemble.reconfigure(ids, { add: [ensemble.line(id)] });
+  await reconfigure(ensemble, ids, { add: [ensemble.serverLine(id)] });
 }
 
 async function failureOf(client: EnsembleClient, change: MembershipChange, fromVersion = -1n) {
@@ -37,7 +46,7 @@ async function failureOf(client: EnsembleClient, change: MembershipChange, fromV
 }
 
 /** Waits until these servers show the same members. */
-async function whenAgreed(ensemble: ChangingEnsemble, ...ids: readonly number[]): Promise<string> {
+async function whenAgreed(ensemble: TestEnsemble, ...ids: readonly number[]): Promise<string> {
   let texts: readonly string[] = [];
   const clients = await Promise.all(ids.map((id) => ensemble.client(id)));
   await eventually(`servers ${ids.join(", ")} show the same members`, async () => {
@@ -86,23 +95,23 @@ describe("A reconfiguration", () => {
     { timeout },
     async () => {
       const ensemble = await start(3, 4);
-      const client = await ensemble.client(1, 2, 3);
+      const client = await ensemble.client([1, 2, 3]);
       const events: string[] = [];
       const before = await client.getConfig({ watch: ({ path }) => events.push(path) });
-      const mover = await startMover(ensemble.connectString(1, 2, 3));
+      const mover = await startMover(ensemble.connectString([1, 2, 3]));
       expect(before.version).toBeGreaterThan(0n);
-      await ensemble.begin(4, [1, 2, 3, 4], { 4: "observer" });
+      await startListing(ensemble, 4, [1, 2, 3, 4], { 4: "observer" });
       await ensemble.whenServing(4);
-      const joined = await client.reconfigure({ add: [ensemble.line(4, "observer")] });
-      expect(joined.text).toContain(ensemble.line(4, "observer"));
+      const joined = await client.reconfigure({ add: [ensemble.serverLine(4, "observer")] });
+      expect(joined.text).toContain(ensemble.serverLine(4, "observer"));
       expect(joined.stat).toMatchObject({ version: -1, mzxid: joined.version });
       expect(events).toEqual(["/zookeeper/config"]);
       await eventually("a client moves to the new server", () => {
         return mover.ports.at(-1) === ensemble.clientPort(4) && mover.client.state === "connected";
       });
       expect(await mover.finish()).toEqual([]);
-      const promoted = await ensemble.reconfigure([1, 2, 3], { add: [ensemble.line(4)] });
-      expect(promoted.text).toContain(ensemble.line(4));
+      const promoted = await reconfigure(ensemble, [1, 2, 3], { add: [ensemble.serverLine(4)] });
+      expect(promoted.text).toContain(ensemble.serverLine(4));
       expect(await whenAgreed(ensemble, 1, 2, 3, 4)).toBe(promoted.text);
     },
   );
@@ -112,13 +121,15 @@ describe("A reconfiguration", () => {
     { timeout },
     async () => {
       const ensemble = await start(3, 5, { standaloneEnabled: true });
-      const client = await ensemble.client(1, 2, 3);
+      const client = await ensemble.client([1, 2, 3]);
       const { version, text } = await client.getConfig();
-      const observer = { add: [ensemble.line(4, "observer")] };
+      const observer = { add: [ensemble.serverLine(4, "observer")] };
       expect(await failureOf(client, observer, version - 1n)).toBe("badVersion");
       expect(await failureOf(client, { remove: [2, 3] })).toBe("badArguments");
       expect(await failureOf(client, { add: ["server.4=h:1:2"] })).toBe("badArguments");
-      const absent = { members: [ensemble.line(1), ensemble.line(4), ensemble.line(5)] };
+      const absent = {
+        members: [ensemble.serverLine(1), ensemble.serverLine(4), ensemble.serverLine(5)],
+      };
       expect(await failureOf(client, absent)).toBe("newConfigNoQuorum");
       expect((await client.getConfig()).text).toBe(text);
       expect(await failureOf(client, observer, version)).toBe("success");
@@ -131,7 +142,7 @@ describe("A reconfiguration", () => {
     const key = "DigestAuthenticationProvider.superDigest";
     const ensemble = await start(3, 4, { skipACL: "no", [key]: superDigest });
     const client = await ensemble.client(2);
-    const change = { add: [ensemble.line(4, "observer")] };
+    const change = { add: [ensemble.serverLine(4, "observer")] };
     expect(await failureOf(client, change)).toBe("noAuth");
     await client.addAuth("digest", "super:test");
     expect(await failureOf(client, change)).toBe("success");
@@ -142,19 +153,19 @@ describe("A reconfiguration", () => {
     const client = await ensemble.client(1);
     expect(await failureOf(client, { remove: [3] })).toBe("reconfigDisabled");
     expect((await client.getConfig()).version).toBe(0n);
-    const names = await readdir(ensemble.folder(1));
+    const names = await readdir(ensemble.member(1).folder);
     expect(names.filter((name) => name.startsWith("zoo.cfg"))).toEqual(["zoo.cfg"]);
   });
 
   test("can remove the leader, and another server takes over", { timeout }, async () => {
     const ensemble = await start(3, 3);
-    const leader = await ensemble.whenLed(1, 2, 3);
+    const leader = await ensemble.whenLed([1, 2, 3]);
     const others = [1, 2, 3].filter((id) => id !== leader);
-    const client = await ensemble.client(...others);
+    const client = await ensemble.client(others);
     await client.create("/before", "x");
-    await ensemble.reconfigure(others, { remove: [leader] });
-    await ensemble.whenLed(...others);
-    const after = await ensemble.client(...others);
+    await reconfigure(ensemble, others, { remove: [leader] });
+    await ensemble.whenLed(others);
+    const after = await ensemble.client(others);
     expect((await after.getData("/before")).data?.toString()).toBe("x");
     await after.create("/after", "y");
     // The removed server has no vote any more, but still gets everything.
@@ -166,22 +177,22 @@ describe("A reconfiguration", () => {
 
   test("changes the addresses of all members, one by one", { timeout }, async () => {
     const ensemble = await start(3, 3);
-    const client = await ensemble.client(1, 2, 3);
+    const client = await ensemble.client([1, 2, 3]);
     await client.create("/kept", "x");
     for (const id of [1, 2, 3]) {
       const others = [1, 2, 3].filter((other) => other !== id);
       await ensemble.movePorts(id);
-      await ensemble.reconfigure(others, { add: [ensemble.line(id)] });
+      await reconfigure(ensemble, others, { add: [ensemble.serverLine(id)] });
       await eventually(
         `server ${id} serves where it is now`,
         async () => ["leader", "follower"].includes((await ensemble.mode(id)) ?? ""),
         60_000,
       );
     }
-    const moved = await ensemble.client(1, 2, 3);
+    const moved = await ensemble.client([1, 2, 3]);
     expect((await moved.getData("/kept")).data?.toString()).toBe("x");
     const text = await whenAgreed(ensemble, 1, 2, 3);
-    for (const id of [1, 2, 3]) expect(text).toContain(ensemble.line(id));
+    for (const id of [1, 2, 3]) expect(text).toContain(ensemble.serverLine(id));
     await moved.create("/after");
   });
 });
@@ -193,20 +204,20 @@ describe("After a restart", () => {
     async () => {
       const ensemble = await start(3, 4);
       await join(ensemble, 4, [1, 2, 3]);
-      const { text } = await ensemble.reconfigure([1, 2, 4], { remove: [3] });
+      const { text } = await reconfigure(ensemble, [1, 2, 4], { remove: [3] });
       expect(await whenAgreed(ensemble, 1, 2, 4)).toBe(text);
-      await ensemble.kill(1, 2, 3, 4);
-      for (const id of [1, 2]) await ensemble.begin(id, [1, 2, 3]);
-      await ensemble.begin(4, [1, 2, 3, 4], { 4: "observer" });
-      await ensemble.whenServing(1, 2, 4);
+      await ensemble.kill([1, 2, 3, 4]);
+      for (const id of [1, 2]) await startListing(ensemble, id, [1, 2, 3]);
+      await startListing(ensemble, 4, [1, 2, 3, 4], { 4: "observer" });
+      await ensemble.whenServing([1, 2, 4]);
       expect(await whenAgreed(ensemble, 1, 2, 4)).toBe(text);
       // Two of three voters are enough, whatever the removed server 3 does.
       await ensemble.kill(1);
-      await ensemble.whenServing(2, 4);
-      const client = await ensemble.client(2, 4);
+      await ensemble.whenServing([2, 4]);
+      const client = await ensemble.client([2, 4]);
       await client.create("/goes-on");
       // The removed server's own file still lists it as a voter, but it comes back without a vote.
-      await ensemble.begin(3, [1, 2, 3]);
+      await startListing(ensemble, 3, [1, 2, 3]);
       await ensemble.whenServing(3);
       expect(await whenAgreed(ensemble, 2, 3, 4)).toBe(text);
     },
@@ -216,21 +227,21 @@ describe("After a restart", () => {
     "the committed membership is kept although its file could not be written",
     { timeout },
     async () => {
-      const ensemble = await ChangingEnsemble.prepare(3);
+      const ensemble = await layOutReconfigurable(3);
       onTestFinished(() => ensemble.dispose());
       for (const id of [1, 2, 3]) {
         // Blocks the first file that the server would write.
-        await mkdir(`${ensemble.configFile(id)}.dynamic.100000000.tmp`);
-        await ensemble.begin(id, [1, 2, 3]);
+        await mkdir(`${ensemble.member(id).zooCfgPath}.dynamic.100000000.tmp`);
+        await startListing(ensemble, id, [1, 2, 3]);
       }
-      await ensemble.whenServing(1, 2, 3);
-      const before = await readFile(ensemble.configFile(1), "utf8");
+      await ensemble.whenServing([1, 2, 3]);
+      const before = await readFile(ensemble.member(1).zooCfgPath, "utf8");
       const { version } = await (await ensemble.client(1)).getConfig();
       expect(version).toBe(0x100000000n);
-      await ensemble.kill(1, 2, 3);
-      expect(await readFile(ensemble.configFile(1), "utf8")).toBe(before);
+      await ensemble.kill([1, 2, 3]);
+      expect(await readFile(ensemble.member(1).zooCfgPath, "utf8")).toBe(before);
       for (const id of [1, 2, 3]) await ensemble.startServer(id);
-      await ensemble.whenServing(1, 2, 3);
+      await ensemble.whenServing([1, 2, 3]);
       expect((await (await ensemble.client(1)).getConfig()).version).toBe(version);
     },
   );
@@ -241,7 +252,7 @@ test(
   { timeout },
   async () => {
     const ensemble = await start(1, 5);
-    const load = await Workload.start(ensemble.connectString(1, 2, 3, 4, 5), "/load");
+    const load = await Workload.start(ensemble.connectString([1, 2, 3, 4, 5]), "/load");
     const members = [1];
     for (const id of [2, 3, 4, 5]) {
       await join(ensemble, id, members);
@@ -249,25 +260,25 @@ test(
       await load.progress(10);
     }
     expect(await whenAgreed(ensemble, ...members)).toMatch(/(.*:participant;.*\n){5}version=/u);
-    const leader = await ensemble.whenLed(...members);
+    const leader = await ensemble.whenLed(members);
     const leaving = [leader, ...members.filter((id) => id !== leader)].slice(0, 2);
     let left = members.filter((id) => !leaving.includes(id));
-    await ensemble.reconfigure(left, { remove: leaving });
-    await ensemble.kill(...leaving);
+    await reconfigure(ensemble, left, { remove: leaving });
+    await ensemble.kill(leaving);
     await load.progress(20);
     const [last, ...others] = left;
     // Through the server that stays, which must know of the commit before the others die.
-    await ensemble.reconfigure([last!], { remove: others });
-    await ensemble.kill(...others);
+    await reconfigure(ensemble, [last!], { remove: others });
+    await ensemble.kill(others);
     left = [last!];
     await load.progress(20);
     const history = await load.finish();
-    const tree = await dumpTree(ensemble.connectString(...left));
+    const tree = await dumpTree(ensemble.connectString(left));
     expect(findViolations(history, tree)).toEqual([]);
-    await ensemble.kill(...left);
+    await ensemble.kill(left);
     await ensemble.startServer(last!);
     await ensemble.whenServing(last!);
-    const again = await dumpTree(ensemble.connectString(...left));
+    const again = await dumpTree(ensemble.connectString(left));
     expect(formatDump(again)).toEqual(formatDump(tree));
   },
 );

@@ -15,8 +15,8 @@ import path from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { runCommand } from "../support/processes/run-command.ts";
 import { connect } from "../support/strict-client.ts";
-import { TestEnsemble } from "./support/test-ensemble.ts";
-import { dumpTree, formatDump } from "./support/tree-dump.ts";
+import { dumpTree, formatDump } from "../support/checks/tree-dump.ts";
+import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 import { ENTRY_POINT } from "../support/entry-point.ts";
 
 describe("ensemble recover", () => {
@@ -59,8 +59,8 @@ describe("ensemble recover", () => {
     // Server 1 stops gracefully, because writes that only the other two have on disk would rightly
     // be lost.
     await ensemble.process(1).stop();
-    await ensemble.kill(2, 3);
-    await ensemble.wipe(2, 3);
+    await ensemble.kill([2, 3]);
+    await ensemble.wipe([2, 3]);
     const before = ensemble.ids.map((id) => readFileSync(ensemble.member(id).zooCfgPath, "utf8"));
     const { zooCfgPath } = ensemble.member(1);
     appendFileSync(zooCfgPath, Buffer.from("# für uns\n", "latin1"));
@@ -100,7 +100,7 @@ describe("ensemble recover", () => {
     expect(await read("/kept", [3])).toBe("by all");
 
     // All servers have the data now. As voters again, the other two can do without the survivor.
-    await ensemble.kill(1, 2, 3);
+    await ensemble.kill([1, 2, 3]);
     for (const id of ensemble.ids) {
       writeFileSync(ensemble.member(id).zooCfgPath, before[id - 1]!);
       await ensemble.startServer(id);

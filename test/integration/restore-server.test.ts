@@ -11,7 +11,7 @@ import { hasLogged } from "../support/checks/has-logged.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { connect } from "../support/strict-client.ts";
 import { CommandRun } from "./support/command-run.ts";
-import { TestEnsemble } from "./support/test-ensemble.ts";
+import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 
 vi.setConfig({ testTimeout: 180_000 });
 
@@ -45,7 +45,7 @@ test("a server's own files lead to any moment since its oldest snapshot", async 
   await client.close();
   // The other two servers may have acknowledged the last writes.
   await expect.poll(() => hasLogged(ensemble.member(1), "/the-end")).toBe(true);
-  await ensemble.kill(...ensemble.ids);
+  await ensemble.kill(ensemble.ids);
   const source = ensemble.member(1).dataFolder;
   const before = readdirSync(path.join(source, "version-2"));
   expect(before.filter((name) => name.startsWith("snapshot.")).length).toBeGreaterThan(3);

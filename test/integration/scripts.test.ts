@@ -11,7 +11,8 @@ import { runCommand } from "../support/processes/run-command.ts";
 import { freezeProcess } from "../support/freeze-process.ts";
 import { ScriptSite, UNTIL_FINISHED, endOf, whenQueued } from "./support/script-site.ts";
 import { SlowLink } from "./support/slow-link.ts";
-import { TestEnsemble, eventually } from "./support/test-ensemble.ts";
+import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
+import { eventually } from "../support/eventually.ts";
 import { ENTRY_POINT } from "../support/entry-point.ts";
 
 let ensemble: TestEnsemble;

@@ -11,7 +11,7 @@ import { findSecrets } from "../support/secrets/find-secrets.ts";
 import { logWatch, watched } from "../support/secrets/log-watch.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { CommandRun } from "./support/command-run.ts";
-import { TestEnsemble } from "./support/test-ensemble.ts";
+import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 
 const bytes = Buffer.from(superUser.auth);
 const digest = superUser.config["DigestAuthenticationProvider.superDigest"];
@@ -53,7 +53,7 @@ test("a secret is noticed in the log of a server whose folder is gone", async ()
   const ensemble = await TestEnsemble.start(1, { bobsecret: 1 });
   await ensemble.process(1).stop();
   await ensemble.dispose();
-  expectLeakIn("server-1.log");
+  expectLeakIn("ensemble-1.log");
 });
 
 test("a secret is noticed in the errors of a command", async () => {

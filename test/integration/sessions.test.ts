@@ -9,7 +9,7 @@ import { CreateMode, ErrorCode, EventType, OpCode } from "../../src/wire/index.t
 import type { ConnectResponse } from "../../src/wire/index.ts";
 import { connect } from "../support/strict-client.ts";
 import { RawClient, body, connectRequest, dataOf, eventOf, request } from "./support/raw-client.ts";
-import { TestEnsemble } from "./support/test-ensemble.ts";
+import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 
 const TICK_MS = 500;
 const MIN_TIMEOUT_MS = 2 * TICK_MS;
@@ -191,7 +191,7 @@ describe("A session", () => {
     const [path, other] = [newPath(), newPath()];
     const old = await RawClient.open(port(leader));
     await old.client.call(1, OpCode.create, body.create(path, "first"));
-    await ensemble.pause(...followers);
+    await ensemble.pause(followers);
     old.client.write(
       Buffer.concat([
         request(2, OpCode.create, body.create(other, "of the old connection")),

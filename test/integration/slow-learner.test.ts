@@ -11,8 +11,9 @@ import { askFourLetterWord } from "../support/clients/four-letter-word.ts";
 import type { MemberLayout } from "../support/ensemble/member-layout.ts";
 import { connect } from "../support/strict-client.ts";
 import { SlowLink } from "./support/slow-link.ts";
-import { TestEnsemble, eventually } from "./support/test-ensemble.ts";
-import { dumpTree, formatDump } from "./support/tree-dump.ts";
+import { dumpTree, formatDump } from "../support/checks/tree-dump.ts";
+import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
+import { eventually } from "../support/eventually.ts";
 
 const minute = 60_000;
 

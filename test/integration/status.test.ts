@@ -20,7 +20,8 @@ import { describeWithDiskFaults } from "../support/disk-faults.ts";
 import { connect } from "../support/strict-client.ts";
 import { CommandRun } from "./support/command-run.ts";
 import { startLeader } from "./support/in-process-server.ts";
-import { TestEnsemble, eventually } from "./support/test-ensemble.ts";
+import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
+import { eventually } from "../support/eventually.ts";
 import { ENTRY_POINT } from "../support/entry-point.ts";
 
 const patient = { timeoutMs: 30_000 };
@@ -33,7 +34,7 @@ let faults: DiskFaults | undefined;
 beforeAll(async () => {
   // No election starts by itself, however busy the machine is.
   const config = { syncLimit: 600, "4lw.commands.whitelist": "srvr", "admin.enableServer": true };
-  ensemble = await TestEnsemble.layOut(3, config, []);
+  ensemble = await TestEnsemble.layOut(3, config);
   adminPorts = await findFreePorts(3);
   faults = canHaveDiskFaults() ? diskFaultsIn(ensemble.member(1).folder) : undefined;
   for (const id of ensemble.ids) {
@@ -47,7 +48,7 @@ beforeAll(async () => {
         `server.${other.id}=127.0.0.1:${quorum}:${election};127.0.0.1:${client}\n`,
       );
     }
-    await ensemble.startServer(id, faults?.env);
+    await ensemble.startServer(id, { env: faults?.env });
   }
   await ensemble.whenLed(ensemble.ids, 90_000);
   await ensemble.whenServing();

@@ -6,7 +6,7 @@ import { createServer } from "node:net";
 import type { Server } from "node:net";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { findFreePorts } from "../support/processes/ports.ts";
-import { TestEnsemble } from "./support/test-ensemble.ts";
+import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 
 /** Listens on a port as another program would; rejects if the port is in use. */
 async function take(port: number): Promise<Server> {

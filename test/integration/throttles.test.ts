@@ -5,7 +5,7 @@ import type { LogFields } from "../../src/observe/index.ts";
 import { ErrorCode, OpCode } from "../../src/wire/index.ts";
 import { startLeader } from "./support/in-process-server.ts";
 import { RawClient, body, request } from "./support/raw-client.ts";
-import { eventually } from "./support/test-ensemble.ts";
+import { eventually } from "../support/eventually.ts";
 
 /** Opens a session on a server that may still be electing itself. */
 async function openSession(port: number): Promise<RawClient> {

@@ -11,7 +11,7 @@ import { temporaryFolder } from "../support/temporary-folder.ts";
 import { connect } from "../support/strict-client.ts";
 import { ANY_PORTS, CommandRun } from "./support/command-run.ts";
 import type { ShownMember } from "./support/command-run.ts";
-import { dumpTree } from "./support/tree-dump.ts";
+import { dumpTree } from "../support/checks/tree-dump.ts";
 import { Workload } from "./support/workload.ts";
 import { findViolations } from "./support/write-history.ts";
 

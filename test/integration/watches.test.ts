@@ -8,7 +8,8 @@ import { ErrorCode, EventType, OpCode, Xid } from "../../src/wire/index.ts";
 import { connect } from "../support/strict-client.ts";
 import { RawClient, body, dataOf, eventOf, request } from "./support/raw-client.ts";
 import type { RawReply } from "./support/raw-client.ts";
-import { TestEnsemble, eventually } from "./support/test-ensemble.ts";
+import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
+import { eventually } from "../support/eventually.ts";
 
 /** Number of reads that a client pipelines while it waits for a change. */
 const READS = 50;

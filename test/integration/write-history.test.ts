@@ -3,7 +3,7 @@
  * missed one, the durability tests would be worthless.
  */
 import { expect, test } from "vitest";
-import type { DumpedNode } from "./support/tree-dump.ts";
+import type { DumpedNode } from "../support/checks/tree-dump.ts";
 import { findViolations, multiPartner } from "./support/write-history.ts";
 import type { WriteRecord } from "./support/write-history.ts";
 

@@ -4,6 +4,3 @@ const count = process.env["ENSEMBLE_TEST_WORKERS"];
 
 /** A line for the start of a `zoo.cfg`; empty without the variable. */
 export const WORKERS_LINE = count === undefined ? "" : `ensemble.clientWorkers=${count}\n`;
-
-/** The same as a key and its value. */
-export const WORKERS_CONFIG = count === undefined ? {} : { "ensemble.clientWorkers": count };

@@ -9,6 +9,7 @@ import { join } from "node:path";
 import { onTestFinished } from "vitest";
 import { fillDisk } from "./fill-disk.ts";
 import { describeUnless } from "./describe-unless.ts";
+import { mountDisk, unmountDisk } from "./mount-disk.ts";
 
 export interface SmallDisk {
   readonly folder: string;
@@ -48,17 +49,16 @@ export function describeWithSmallDisks(name: string, body: () => void): void {
 
 function mount(bytes: number): string {
   const folder = mkdtempSync(join(tmpdir(), "ensemble-small-disk-"));
-  const options = `size=${bytes}`;
-  const { status } = spawnSync("mount", ["-t", "tmpfs", "-o", options, "tmpfs", folder]);
-  if (status !== 0) {
+  try {
+    mountDisk(folder, bytes);
+  } catch (error) {
     rmdirSync(folder);
-    throw new Error("no file system may be mounted here");
+    throw new Error("no file system may be mounted here", { cause: error });
   }
   return folder;
 }
 
 function unmount(folder: string): void {
-  // Lazily, because a server that is just ending may still have a file open.
-  spawnSync("umount", ["--lazy", folder]);
+  unmountDisk(folder);
   rmdirSync(folder);
 }

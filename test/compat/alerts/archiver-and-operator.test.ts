@@ -2,7 +2,7 @@
 import { writeFileSync } from "node:fs";
 import path from "node:path";
 import { onTestFinished, test } from "vitest";
-import { eventually } from "../../integration/support/test-ensemble.ts";
+import { eventually } from "../../support/eventually.ts";
 import { FakeApiServer } from "../../operator/kube/support/fake-api-server.ts";
 import { temporaryFolder } from "../../support/temporary-folder.ts";
 import { findFreePorts } from "../../support/processes/ports.ts";
@@ -47,7 +47,7 @@ describeWithPrometheus("Alerts beside the servers", () => {
     await recording.hold(11);
     recording.expectFiring(["EnsembleArchiveNotVerified", 1]);
 
-    await ensemble.kill(1, 2, 3);
+    await ensemble.kill([1, 2, 3]);
     await until("ensemble_backup_following", (isFollowing) => isFollowing === 0);
     await recording.hold(11);
     recording.expectFiring(["EnsembleArchiveNotVerified", 1], ["EnsembleNotArchived", 1]);

@@ -1,7 +1,7 @@
 /** ZooKeeper's C client logs in with Cyrus SASL and a ticket of MIT's KDC. */
 import { readFileSync, writeFileSync } from "node:fs";
 import { expect, onTestFinished, test } from "vitest";
-import { TestEnsemble } from "../../integration/support/test-ensemble.ts";
+import { TestEnsemble } from "../../support/ensemble/test-ensemble.ts";
 import { temporaryFolder } from "../../support/temporary-folder.ts";
 import { TestKdc, requireKdc } from "../support/kdc.ts";
 import { programPath } from "../support/other-clients.ts";

@@ -3,8 +3,8 @@
  * here, come when a server starts or loses connections. Any other warning may be about a packet,
  * record or vote that the server does not understand.
  */
-import { isNoise } from "../../support/ensemble/server-group.ts";
-import type { ServerGroup } from "../../support/ensemble/server-group.ts";
+import { isNoise } from "../../support/checks/complaints.ts";
+import type { TestEnsemble } from "../../support/ensemble/test-ensemble.ts";
 
 const ordinary: readonly RegExp[] = [
   // Connections that end because a server was killed, stopped, or not started yet.
@@ -32,11 +32,11 @@ const ordinary: readonly RegExp[] = [
  * Returns all warnings of the ZooKeeper members of `group`, over all their runs, except ordinary
  * ones.
  */
-export async function unusualWarnings(group: ServerGroup): Promise<string[]> {
+export async function unusualWarnings(group: TestEnsemble): Promise<string[]> {
   const found: string[] = [];
   for (const id of group.ids) {
     for (const kind of ["apache", "apache-3.8"] as const) {
-      const lines = (await group.log(kind, id)).split("\n");
+      const lines = group.logText(id, kind).split("\n");
       const warnings = lines.filter((line, at) => / WARN {2}/u.test(line) && !isNoise(lines, at));
       found.push(...warnings.filter((line) => !ordinary.some((known) => known.test(line))));
     }

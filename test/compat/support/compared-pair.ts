@@ -3,7 +3,7 @@ import { ComparedServer } from "./compared-server.ts";
 import { Comparison } from "./comparison.ts";
 import { frameBytesMax } from "../../support/random/request-values.ts";
 import type { RequestOptions } from "./random-requests.ts";
-import { ServerGroup } from "../../support/ensemble/server-group.ts";
+import { layOutSteady } from "../../support/ensemble/presets.ts";
 
 /** Two running servers and their comparison. */
 export interface ComparedPair {
@@ -27,10 +27,10 @@ export async function startComparedPair(options: RequestOptions = {}): Promise<C
     `-Djute.maxbuffer=${frameBytesMax}`,
     `-Dznode.container.checkIntervalMs=${CHECK_INTERVAL_MS}`,
   ];
-  const apache = await ServerGroup.layOut(1, config, { jvmFlags });
-  const ours = await ServerGroup.layOut(1, config, { jvmFlags });
+  const apache = await layOutSteady(1, config, { jvmFlags });
+  const ours = await layOutSteady(1, config, { jvmFlags });
   const remove = async (): Promise<void> => {
-    await Promise.all([apache.remove(), ours.remove()]);
+    await Promise.all([apache.dispose(), ours.dispose()]);
   };
   try {
     await Promise.all([apache.start("apache"), ours.start("ensemble")]);

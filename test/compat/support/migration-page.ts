@@ -1,7 +1,7 @@
 /**
  * Runs the commands of docs/migration.md as they stand there. They are in fenced blocks of bash,
  * each with a name after the language. Only the block "yours", which readers adapt to their
- * machines, is replaced. A {@link ServerGroup} starts and stops the servers. The commands reach it
+ * machines, is replaced. A {@link TestEnsemble} starts and stops the servers. The commands reach it
  * over a connection with one line each way.
  */
 import { mkdir, readFile, writeFile } from "node:fs/promises";
@@ -11,7 +11,8 @@ import path from "node:path";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import { runCommand } from "../../support/processes/run-command.ts";
-import type { ServerGroup, ServerKind } from "../../support/ensemble/server-group.ts";
+import type { Program } from "../../support/ensemble/programs.ts";
+import type { TestEnsemble } from "../../support/ensemble/test-ensemble.ts";
 import { superUser } from "../../support/checks/tree-dump.ts";
 import { ENTRY_POINT } from "../../support/entry-point.ts";
 
@@ -19,18 +20,18 @@ const PAGE = fileURLToPath(new URL("../../../docs/migration.md", import.meta.url
 const RUN_TIMEOUT_MS = 240_000;
 
 /** The server kinds, by the names of the programs on the page. */
-const kinds: Readonly<Record<string, ServerKind>> = { zookeeper: "apache", ensemble: "ensemble" };
+const kinds: Readonly<Record<string, Program>> = { zookeeper: "apache", ensemble: "ensemble" };
 
 export class MigrationPage {
   /** Ids of the servers that the commands work on. */
   servers: readonly number[];
-  readonly #group: ServerGroup;
+  readonly #group: TestEnsemble;
   readonly #blocks: ReadonlyMap<string, string>;
   readonly #control: Server;
   readonly #names: string;
 
   private constructor(
-    group: ServerGroup,
+    group: TestEnsemble,
     servers: readonly number[],
     blocks: ReadonlyMap<string, string>,
     control: Server,
@@ -44,7 +45,7 @@ export class MigrationPage {
 
   /** Reads the page. Its commands begin with `servers`, by default all servers of `group`. */
   static async open(
-    group: ServerGroup,
+    group: TestEnsemble,
     servers: readonly number[] = group.ids,
   ): Promise<MigrationPage> {
     const text = await readFile(PAGE, "utf8");
@@ -114,12 +115,12 @@ stop() { control stop "$1" "$2"; }
 }
 
 /** Carries out "start ID PROGRAM" or "stop ID PROGRAM". */
-async function obey(group: ServerGroup, line: string, socket: Socket): Promise<void> {
+async function obey(group: TestEnsemble, line: string, socket: Socket): Promise<void> {
   const [verb, id = "", program = ""] = line.split(" ");
   const kind = kinds[program];
   try {
     if (kind === undefined) throw new Error(`No program "${program}"`);
-    if (verb === "start") await group.launch(kind, Number(id));
+    if (verb === "start") await group.startServer(Number(id), { program: kind });
     else await group.stop([Number(id)]);
     socket.end("done\n");
   } catch (error) {

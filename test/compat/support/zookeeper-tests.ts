@@ -5,16 +5,16 @@
  * replaces the classes that would start ZooKeeper's own server, and `runner/` runs one class after
  * another.
  */
-import { readdir, rename, writeFile } from "node:fs/promises";
+import { readdir } from "node:fs/promises";
 import path from "node:path";
 import { fileURLToPath } from "node:url";
 import { installApacheZooKeeper } from "../../support/installs/apache-zookeeper.ts";
 import { installOnce, isCached } from "../../support/installs/cache.ts";
 import { requireTools } from "../../support/installs/missing-tools.ts";
 import { runCommand } from "../../support/processes/run-command.ts";
+import { copyJarsOfPom } from "../../support/installs/maven.ts";
 
 const SOURCES = fileURLToPath(new URL("../zookeeper-tests/", import.meta.url));
-const MAVEN_TIMEOUT_MS = 300_000;
 
 /** Class paths of a JVM that runs tests. */
 export interface TestClassPaths {
@@ -36,16 +36,7 @@ export async function installZooKeeperTests(): Promise<string> {
   const { version } = await installApacheZooKeeper();
   const entry = `zookeeper-tests-${version}`;
   requireTools("run ZooKeeper's tests", ["javac", ...(isCached(entry) ? [] : ["mvn" as const])]);
-  const folder = await installOnce(entry, async (building) => {
-    await writeFile(path.join(building, "pom.xml"), pomOf(version));
-    const copy = ["dependency:copy-dependencies", "-DincludeScope=runtime"];
-    // A half-filled folder must never have the final name, so Maven fills a separate folder.
-    await runCommand("mvn", ["--batch-mode", "--quiet", ...copy, "-DoutputDirectory=lib.new"], {
-      cwd: building,
-      timeoutMs: MAVEN_TIMEOUT_MS,
-    });
-    await rename(path.join(building, "lib.new"), path.join(building, "lib"));
-  });
+  const folder = await installOnce(entry, (building) => copyJarsOfPom(building, pomOf(version)));
   return path.join(folder, "lib");
 }
 

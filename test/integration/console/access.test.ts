@@ -13,7 +13,7 @@ import { findFreePorts } from "../../support/processes/ports.ts";
 import { connect } from "../../support/strict-client.ts";
 import { temporaryFolder } from "../../support/temporary-folder.ts";
 import { CommandRun } from "../support/command-run.ts";
-import { TestEnsemble } from "../support/test-ensemble.ts";
+import { TestEnsemble } from "../../support/ensemble/test-ensemble.ts";
 import { describeInBrowser, expectAccessible, expectText, openPage } from "./support/browser.ts";
 import { ConsoleProcess } from "./support/console-process.ts";
 import type { ConsoleAddress } from "./support/console-process.ts";

@@ -17,7 +17,8 @@ import type { ArchiverEvent } from "../../../src/backup/index.ts";
 import type { EnsembleClient } from "../../../src/client/index.ts";
 import type { ImportOrder } from "../../../src/console/api/imports.ts";
 import { connect } from "../../support/strict-client.ts";
-import { TestEnsemble, eventually } from "../support/test-ensemble.ts";
+import { TestEnsemble } from "../../support/ensemble/test-ensemble.ts";
+import { eventually } from "../../support/eventually.ts";
 import {
   PHONE,
   describeInBrowser,

@@ -13,7 +13,7 @@ import { askAdmin, askAdminJson } from "../../support/clients/admin-client.ts";
 import { findFreePorts } from "../../support/processes/ports.ts";
 import { connect } from "../../support/strict-client.ts";
 import { RawClient, body } from "../support/raw-client.ts";
-import { TestEnsemble } from "../support/test-ensemble.ts";
+import { TestEnsemble } from "../../support/ensemble/test-ensemble.ts";
 import { PATIENTLY } from "../support/tls-member.ts";
 import {
   PHONE,
@@ -75,7 +75,7 @@ describeInBrowser("clients and settings", () => {
       "ssl.keyStore.password": "hush3",
       "autopurge.purgeInterval": 1,
     };
-    ensemble = await TestEnsemble.layOut(3, config, [3]);
+    ensemble = await TestEnsemble.layOut(3, config, { observers: [3] });
     for (const id of ensemble.ids) edit(id, `admin.serverPort=${ports[id]}`);
     edit(1, "ensemble.clientWorkers=1");
     edit(2, "forceSync=no", "snapCont=500");

@@ -19,7 +19,8 @@ import { Perms, formatHex } from "../../../src/wire/index.ts";
 import { runCommand } from "../../support/processes/run-command.ts";
 import { ENTRY_POINT } from "../../support/entry-point.ts";
 import { connect } from "../../support/strict-client.ts";
-import { TestEnsemble, eventually } from "../support/test-ensemble.ts";
+import { TestEnsemble } from "../../support/ensemble/test-ensemble.ts";
+import { eventually } from "../../support/eventually.ts";
 import {
   PHONE,
   describeInBrowser,

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import type { EnsembleClient } from "../../../src/client/index.ts";
 import { findFreePorts } from "../../support/processes/ports.ts";
 import { connect } from "../../support/strict-client.ts";
-import { TestEnsemble } from "../support/test-ensemble.ts";
+import { TestEnsemble } from "../../support/ensemble/test-ensemble.ts";
 import {
   PHONE,
   describeInBrowser,
@@ -67,7 +67,7 @@ describeInBrowser("the overview", () => {
   beforeAll(async () => {
     // No election starts by itself, however busy the machine is.
     const config = { syncLimit: 600, initLimit: 600, "admin.enableServer": true };
-    ensemble = await TestEnsemble.layOut(3, { ...config, maxSessionTimeout: 120_000 }, []);
+    ensemble = await TestEnsemble.layOut(3, { ...config, maxSessionTimeout: 120_000 });
     adminPorts = await findFreePorts(3);
     for (const id of ensemble.ids) {
       await appendFile(ensemble.member(id).zooCfgPath, `admin.serverPort=${adminPorts[id - 1]}\n`);
@@ -198,9 +198,9 @@ describeInBrowser("the overview", () => {
       return (await view()).events.filter(({ text }) => text === `Server ${killed} has started`);
     };
     await expect.poll(starts, patient).toHaveLength(2);
-    await ensemble.kill(killed, leader);
+    await ensemble.kill([killed, leader]);
     await expectText(state, /Down.*it has no leader, and 1 of 3 servers answers/su);
-    await ensemble.kill(...rest.filter((id) => id !== leader));
+    await ensemble.kill(rest.filter((id) => id !== leader));
     await expectText(state, /Down.*no server answers/su);
     const last = await view();
     for (const { values } of last.plots.lines.writeMs) expect(measured(values)).toBeGreaterThan(0);

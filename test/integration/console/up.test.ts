@@ -9,7 +9,7 @@ import { Perms } from "../../../src/client/index.ts";
 import { connect } from "../../support/strict-client.ts";
 import { temporaryFolder } from "../../support/temporary-folder.ts";
 import { ANY_PORTS, CommandRun } from "../support/command-run.ts";
-import { eventually } from "../support/test-ensemble.ts";
+import { eventually } from "../../support/eventually.ts";
 import { ConsoleAddress } from "./support/console-process.ts";
 import { expectServedPage } from "./support/served-page.ts";
 

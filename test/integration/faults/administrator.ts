@@ -6,8 +6,8 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { EnsembleClient, ZkError, fixedSession } from "../../../src/client/index.ts";
 import type { EnsembleConfig, MembershipChange } from "../../../src/client/index.ts";
-import type { ServerRole } from "../../../src/wire/index.ts";
 import { askAdmin } from "../../support/clients/admin-client.ts";
+import type { TestEnsemble } from "../../support/ensemble/test-ensemble.ts";
 
 const user = "super:test";
 const userDigest = "super:D/InIHSb7yEEbrWz8b9l71RjZJU=";
@@ -15,11 +15,9 @@ const userDigest = "super:D/InIHSb7yEEbrWz8b9l71RjZJU=";
 /** Settings with which the servers let the administrator do all this. */
 export const administratorConfig = {
   "DigestAuthenticationProvider.superDigest": userDigest,
-  "admin.enableServer": true,
   standaloneEnabled: false,
 };
 
-const adminPort = 8080;
 const SESSION_TIMEOUT_MS = 4000;
 /** Milliseconds to wait for the answer to one request, which may never come. */
 const ANSWER_TIMEOUT_MS = 5000;
@@ -32,22 +30,13 @@ export type WantedChange =
   | { readonly removed: number }
   | { readonly observer: number };
 
-export interface AdministratorOptions {
-  readonly ids: readonly number[];
-  /** Connection string of all servers. */
-  readonly connectString: string;
-  readonly hostOf: (id: number) => string;
-  /** A server's line in the configuration. */
-  readonly lineOf: (id: number, role: ServerRole) => string;
-}
-
 export class Administrator {
-  readonly #options: AdministratorOptions;
+  readonly #ensemble: TestEnsemble;
   /** The outcomes of its requests, with counts. */
   readonly outcomes = new Map<string, number>();
 
-  constructor(options: AdministratorOptions) {
-    this.#options = options;
+  constructor(ensemble: TestEnsemble) {
+    this.#ensemble = ensemble;
   }
 
   /** Requests a change once. It is refused if the members have changed since they were read. */
@@ -55,7 +44,7 @@ export class Administrator {
     const outcome = await this.#whenAnswered(async (client) => {
       const before = await configInForce(client);
       const left = votersIn(before).filter((id) => isVoterStill(id, wanted));
-      if (left.length * 2 <= this.#options.ids.length) return "too few would be left";
+      if (left.length * 2 <= this.#ensemble.ids.length) return "too few would be left";
       await reconfigure(client, this.#requestFor(wanted), before);
       return "done";
     });
@@ -68,7 +57,7 @@ export class Administrator {
    * @throws Error with the last outcome if they are not all voters after `timeoutMs`.
    */
   async restoreMembers(timeoutMs: number): Promise<void> {
-    const { ids, lineOf } = this.#options;
+    const { ids } = this.#ensemble;
     const deadlineMs = performance.now() + timeoutMs;
     for (;;) {
       const outcome = await this.#whenAnswered(async (client) => {
@@ -76,7 +65,7 @@ export class Administrator {
         const voters = votersIn(before);
         const missing = ids.filter((id) => !voters.includes(id));
         if (missing.length === 0) return "whole";
-        const add = missing.map((id) => lineOf(id, "participant"));
+        const add = missing.map((id) => this.#ensemble.serverLine(id, "participant"));
         await reconfigure(client, { add }, before);
         return "done";
       });
@@ -93,12 +82,13 @@ export class Administrator {
   async handOver(leader: number, target: number | undefined): Promise<void> {
     const query = target === undefined ? "" : `?target=${target}`;
     const headers = { Authorization: `digest ${user}` };
+    const { host, ports } = this.#ensemble.member(leader);
     let outcome: string;
     try {
       const { statusCode, body } = await askAdmin(
-        adminPort,
+        ports.admin,
         `/commands/transfer_leadership${query}`,
-        { method: "POST", headers, host: this.#options.hostOf(leader) },
+        { method: "POST", headers, host },
       );
       const { reason } = JSON.parse(body.toString()) as { reason?: string };
       outcome = statusCode === 200 ? "done" : (reason ?? String(statusCode));
@@ -109,10 +99,10 @@ export class Administrator {
   }
 
   #requestFor(wanted: WantedChange): MembershipChange {
-    const { lineOf } = this.#options;
     if ("removed" in wanted) return { remove: [wanted.removed] };
-    if ("observer" in wanted) return { add: [lineOf(wanted.observer, "observer")] };
-    return { members: wanted.members.map((id) => lineOf(id, "participant")) };
+    if ("observer" in wanted)
+      return { add: [this.#ensemble.serverLine(wanted.observer, "observer")] };
+    return { members: wanted.members.map((id) => this.#ensemble.serverLine(id, "participant")) };
   }
 
   /** Runs `work` with a client of its own; returns its outcome, or the code of its error. */
@@ -121,7 +111,10 @@ export class Administrator {
       sessionTimeoutMs: SESSION_TIMEOUT_MS,
       auth: [{ scheme: "digest", auth: user }],
     };
-    const client = new EnsembleClient(this.#options.connectString, { ...fixedSession, ...options });
+    const client = new EnsembleClient(this.#ensemble.connectString(), {
+      ...fixedSession,
+      ...options,
+    });
     try {
       return await work(client);
     } catch (error) {

@@ -3,6 +3,7 @@
  * are healed and the run is judged. The clients' history shows whether the servers were safe. They
  * were live if writes continued after each fault and all servers serve the same tree in the end.
  */
+import { appendFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { randomInt, seededRandom } from "../../../src/base/index.ts";
 import type { Random } from "../../../src/base/index.ts";
@@ -11,12 +12,13 @@ import { zxidEpoch } from "../../../src/wire/index.ts";
 import { checkHistory } from "../../history/check-history.ts";
 import { acknowledgedWrites } from "../../history/operation.ts";
 import type { History } from "../../history/operation.ts";
-import { dumpTree, formatDump } from "../support/tree-dump.ts";
-import type { TreeDump } from "../support/tree-dump.ts";
+import { dumpTree, formatDump } from "../../support/checks/tree-dump.ts";
+import type { TreeDump } from "../../support/checks/tree-dump.ts";
+import type { TestEnsemble } from "../../support/ensemble/test-ensemble.ts";
+import { keepStarted, whenVoting } from "./stage.ts";
+import type { Stage } from "./stage.ts";
 import { connect } from "../../support/strict-client.ts";
 import { chooseFault } from "./fault-table.ts";
-import { clientPort } from "./faulty-ensemble.ts";
-import type { FaultyEnsemble } from "./faulty-ensemble.ts";
 import { RecordingClient } from "./recording-client.ts";
 import { Workload, pathsToMake } from "./workload.ts";
 
@@ -56,7 +58,8 @@ export interface Outcome {
 }
 
 export class FaultRun {
-  readonly #ensemble: FaultyEnsemble;
+  readonly #stage: Stage;
+  readonly #ensemble: TestEnsemble;
   readonly #options: RunOptions;
   readonly #random: Random;
   readonly #history: History = { operations: [], events: [], ends: [] };
@@ -65,15 +68,16 @@ export class FaultRun {
   #startedMs = 0;
   readonly #problems: string[] = [];
 
-  constructor(ensemble: FaultyEnsemble, options: RunOptions) {
-    this.#ensemble = ensemble;
+  constructor(stage: Stage, options: RunOptions) {
+    this.#stage = stage;
+    this.#ensemble = stage.ensemble;
     this.#options = options;
     this.#random = seededRandom(options.seed);
   }
 
   /** Carries out the run and judges it. @throws if the run itself is impossible. */
   async run(): Promise<Outcome> {
-    await this.#ensemble.whenServing(RECOVERY_TIMEOUT_MS);
+    await whenVoting(this.#ensemble, RECOVERY_TIMEOUT_MS);
     await this.#makePaths();
     const runs = this.#startClients().map((client) => client.run());
     const failures = Promise.allSettled(runs);
@@ -91,15 +95,15 @@ export class FaultRun {
     return {
       history: this.#history,
       startedMs: this.#startedMs,
-      problems: [...this.#problems, ...this.#ensemble.surprises],
+      problems: [...this.#problems, ...this.#stage.surprises],
       faultCounts: this.#faultCounts,
-      askedFor: this.#ensemble.administrator.outcomes,
+      askedFor: this.#stage.administrator.outcomes,
       otherErrors: sumOf(this.#clients.map(({ otherErrors }) => otherErrors)),
     };
   }
 
   async #makePaths(): Promise<void> {
-    const client = await connect(this.#ensemble.addresses.join(","));
+    const client = await connect(this.#ensemble.connectString());
     const [queue = "", ephemerals = "", parent = "", ...registers] = pathsToMake(
       this.#options.durationMs + TAIL_MS,
     );
@@ -112,10 +116,10 @@ export class FaultRun {
     const { seed, durationMs } = this.#options;
     const history = this.#history;
     const workload = new Workload(seededRandom(seed ^ 0x10ad), history, durationMs + TAIL_MS);
-    const hosts = this.#ensemble.ids.map((id) => this.#ensemble.network.hostOf(id));
+    const hosts = this.#ensemble.members.map(({ host }) => host);
     for (let index = 0; index < CLIENTS; index++) {
       const random = seededRandom(seed ^ (index + 1));
-      const options = { random, history, workload, hosts, port: clientPort };
+      const options = { random, history, workload, hosts, port: this.#stage.network.ports.client };
       this.#clients.push(new RecordingClient(options));
     }
     return this.#clients;
@@ -137,10 +141,10 @@ export class FaultRun {
       await sleep(randomInt(this.#random, faultMsMin, faultMsMax));
       for (const heal of heals.reverse()) await heal();
       const isPatient = this.#random.next() < PATIENCE;
-      await this.#ensemble.keepStarted(async () => {
-        await this.#ensemble.administrator.restoreMembers(RECOVERY_TIMEOUT_MS);
+      await keepStarted(this.#stage, async () => {
+        await this.#stage.administrator.restoreMembers(RECOVERY_TIMEOUT_MS);
         await this.#whenWriting();
-        if (isPatient) await this.#ensemble.whenServing(RECOVERY_TIMEOUT_MS);
+        if (isPatient) await whenVoting(this.#ensemble, RECOVERY_TIMEOUT_MS);
       });
     }
   }
@@ -150,15 +154,17 @@ export class FaultRun {
     const random = this.#random;
     const pick = (ids: readonly number[]): number => ids[randomInt(random, 0, ids.length)] ?? 0;
     // Chosen before the leader is known, so that the leader does not change what the seed decides.
-    const [fallback, fault] = [pick(ensemble.ids), chooseFault(ensemble, random)];
-    const leader = (await ensemble.leader()) ?? fallback;
+    const [fallback, fault] = [pick(ensemble.ids), chooseFault(this.#stage, random)];
+    const modes = await Promise.all(ensemble.ids.map((id) => ensemble.mode(id)));
+    const leader = ensemble.ids[modes.indexOf("leader")] ?? fallback;
     const follower = pick(ensemble.ids.filter((id) => id !== leader));
-    const { to, heal } = await fault.begin({ ensemble, random, leader, follower });
+    const { to, heal } = await fault.begin({ ...this.#stage, random, leader, follower });
     this.#faultCounts.set(fault.name, (this.#faultCounts.get(fault.name) ?? 0) + 1);
     const atS = ((performance.now() - this.#startedMs) / 1000).toFixed(1);
     const line = `${atS.padStart(7)} s  ${fault.name} (${to})`;
     this.#options.report(line);
-    ensemble.note(line);
+    // A landmark for the reader of a server's log.
+    for (const id of ensemble.ids) appendFileSync(ensemble.process(id).logPath, `--- ${line}\n`);
     return heal;
   }
 
@@ -186,15 +192,15 @@ export class FaultRun {
    * Checks that all servers serve, that abandoned sessions expire, and that all trees are right.
    */
   async #judgeEnd(): Promise<void> {
-    await this.#ensemble.keepStarted(async () => {
+    await keepStarted(this.#stage, async () => {
       // A membership change that got no answer may still have been made, even late.
-      await this.#ensemble.administrator.restoreMembers(RECOVERY_TIMEOUT_MS);
-      await this.#ensemble.whenServing(RECOVERY_TIMEOUT_MS);
+      await this.#stage.administrator.restoreMembers(RECOVERY_TIMEOUT_MS);
+      await whenVoting(this.#ensemble, RECOVERY_TIMEOUT_MS);
     });
     const vanished = new Set(this.#clients.flatMap((client) => client.vanished));
     const tree = await this.#whenExpired(vanished);
     const lines = this.#comparable(tree);
-    for (const address of this.#ensemble.addresses) {
+    for (const address of this.#ensemble.ids.map((id) => this.#ensemble.connectString(id))) {
       const others = new Set(this.#comparable(await dumpTree(address)));
       const missing = lines.filter((line) => !others.has(line));
       if (missing.length > 0 || others.size !== lines.length) {
@@ -212,7 +218,7 @@ export class FaultRun {
 
   /** Returns the lines that must be the same on all servers. */
   #comparable(tree: TreeDump): string[] {
-    if (this.#ensemble.network.isUniform) return formatDump(tree);
+    if (this.#stage.network.isUniform) return formatDump(tree);
     return formatDump(new Map([...tree].filter(([path]) => path !== "/zookeeper/config")));
   }
 
@@ -233,7 +239,7 @@ export class FaultRun {
   /** Returns the tree; undefined if a node expired while it was read. */
   async #treeAtRest(): Promise<TreeDump | undefined> {
     try {
-      return await dumpTree(this.#ensemble.addresses[0] ?? "");
+      return await dumpTree(this.#ensemble.connectString(1));
     } catch (error) {
       if (error instanceof ZkError && error.code === "noNode") return undefined;
       throw error;

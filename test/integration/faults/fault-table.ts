@@ -3,16 +3,18 @@
  * begins, lasts as long as the run decides, and ends when the run calls the `heal` that `begin`
  * returned.
  */
+import { rmSync } from "node:fs";
+import path from "node:path";
 import { randomInt } from "../../../src/base/index.ts";
 import type { Random } from "../../../src/base/index.ts";
 import type { WantedChange } from "./administrator.ts";
-import type { FaultyEnsemble } from "./faulty-ensemble.ts";
-import { between } from "./network.ts";
-import type { End, Impairment } from "./network.ts";
+import { fillDisk } from "../../support/fill-disk.ts";
+import type { Stage } from "./stage.ts";
+import { between } from "../../support/network/network.ts";
+import type { End, Impairment } from "../../support/network/network.ts";
 
 /** Everything that a fault can use. */
-export interface Scene {
-  readonly ensemble: FaultyEnsemble;
+export interface Scene extends Stage {
   readonly random: Random;
   /** The leader when the fault was chosen; any server if there was none. */
   readonly leader: number;
@@ -28,7 +30,7 @@ export interface Fault {
   /** How often the fault is chosen, relative to the others. */
   readonly weight: number;
   /** Whether the fault is possible in this environment. @default yes */
-  readonly isPossible?: (ensemble: FaultyEnsemble) => boolean;
+  readonly isPossible?: (stage: Stage) => boolean;
   /**
    * Causes the fault. Resolves with what it affects, for the report, and with the way to end it.
    */
@@ -74,8 +76,9 @@ const faults: readonly Fault[] = [
   {
     name: "stop the leader in order",
     weight: 2,
-    begin: async ({ ensemble, leader }) => {
-      await ensemble.stopServer(leader);
+    begin: async ({ ensemble, mayEnd, leader }) => {
+      mayEnd.add(leader);
+      await ensemble.stop(leader);
       return { to: String(leader), heal: nothing };
     },
   },
@@ -96,8 +99,8 @@ const faults: readonly Fault[] = [
 ];
 
 /** Chooses one of the faults that are possible here, by their weights. */
-export function chooseFault(ensemble: FaultyEnsemble, random: Random): Fault {
-  const possible = faults.filter(({ isPossible }) => isPossible?.(ensemble) ?? true);
+export function chooseFault(stage: Stage, random: Random): Fault {
+  const possible = faults.filter(({ isPossible }) => isPossible?.(stage) ?? true);
   let left = randomInt(
     random,
     0,
@@ -116,7 +119,8 @@ function killing(name: string, weight: number, whom: (scene: Scene) => number[])
     weight,
     begin: async (scene) => {
       const ids = whom(scene);
-      await Promise.all(ids.map((id) => scene.ensemble.kill(id)));
+      for (const id of ids) scene.mayEnd.add(id);
+      await scene.ensemble.kill(ids);
       return { to: ids.join(", "), heal: nothing };
     },
   };
@@ -128,8 +132,17 @@ function freezing(name: string, weight: number, whom: (scene: Scene) => number):
     weight,
     begin: async (scene) => {
       const id = whom(scene);
-      await scene.ensemble.freeze(id);
-      return { to: String(id), heal: () => scene.ensemble.thaw(id) };
+      const { ensemble } = scene;
+      // Another fault may end the server at any time.
+      if (ensemble.isRunning(id)) {
+        await ensemble.pause(id).catch((error: unknown) => {
+          if (ensemble.isRunning(id)) throw error;
+        });
+      }
+      const heal = (): void => {
+        if (ensemble.isRunning(id)) ensemble.resume(id);
+      };
+      return { to: String(id), heal };
     },
   };
 }
@@ -141,8 +154,9 @@ function filling(name: string, weight: number, whose: (scene: Scene) => number):
     isPossible: ({ hasDisks }) => hasDisks,
     begin: async (scene) => {
       const id = whose(scene);
-      scene.ensemble.fill(id);
-      return { to: String(id), heal: () => scene.ensemble.empty(id) };
+      const ballast = path.join(scene.ensemble.member(id).dataFolder, "ballast");
+      fillDisk(ballast);
+      return { to: String(id), heal: () => rmSync(ballast, { force: true }) };
     },
   };
 }
@@ -155,11 +169,12 @@ function syncing(
   return {
     name,
     weight,
-    isPossible: ({ canBreakSyncs }) => canBreakSyncs,
+    isPossible: ({ diskFaults }) => diskFaults.size > 0,
     begin: async (scene) => {
       const [id, how] = which(scene);
-      scene.ensemble.breakSyncs(id, how);
-      return { to: String(id), heal: () => scene.ensemble.mendSyncs(id) };
+      scene.mayEnd.add(id);
+      scene.diskFaults.get(id)?.begin(how, "log.");
+      return { to: String(id), heal: () => scene.diskFaults.get(id)?.end() };
     },
   };
 }
@@ -169,10 +184,10 @@ function changing(name: string, weight: number, how: (scene: Scene) => WantedCha
   return {
     name,
     weight,
-    isPossible: ({ canChangeMembers }) => canChangeMembers,
+    isPossible: ({ network }) => network.isUniform,
     begin: (scene) => {
       const wanted = how(scene);
-      const answered = scene.ensemble.administrator.change(wanted);
+      const answered = scene.administrator.change(wanted);
       const to = `${Object.values(wanted).join(", ")}, leader ${scene.leader}`;
       return Promise.resolve({ to, heal: () => answered });
     },
@@ -189,9 +204,9 @@ function handingOver(
     name,
     weight,
     begin: (scene) => {
-      const { ensemble, leader } = scene;
+      const { administrator, leader } = scene;
       const target = toWhom(scene);
-      const answered = ensemble.administrator.handOver(leader, target);
+      const answered = administrator.handOver(leader, target);
       return Promise.resolve({ to: `${leader}→${target ?? "any"}`, heal: () => answered });
     },
   };
@@ -199,11 +214,11 @@ function handingOver(
 
 function breaking(name: string, weight: number, which: (scene: Scene) => Impairment[]): Fault {
   // The impairments of a trial scene show what the row needs from the network.
-  const isPossible = (ensemble: FaultyEnsemble): boolean => {
-    const [leader = 0, follower = 0] = ensemble.ids;
+  const isPossible = (stage: Stage): boolean => {
+    const [leader = 0, follower = 0] = stage.ensemble.ids;
     const random = { next: () => 0 };
-    const { kinds, hasClients } = ensemble.network;
-    return which({ ensemble, random, leader, follower }).every(
+    const { kinds, hasClients } = stage.network;
+    return which({ ...stage, random, leader, follower }).every(
       ({ from, to, kind }) =>
         kinds.includes(kind) && (hasClients || (from !== "clients" && to !== "clients")),
     );
@@ -214,7 +229,13 @@ function breaking(name: string, weight: number, which: (scene: Scene) => Impairm
     isPossible,
     begin: async (scene) => {
       const links = which(scene).filter(({ from, to }) => from !== to);
-      const heal = await scene.ensemble.impair(links);
+      const { network, impairments } = scene;
+      impairments.add(links);
+      await network.impair([...impairments].flat());
+      const heal = (): Promise<void> => {
+        impairments.delete(links);
+        return network.impair([...impairments].flat());
+      };
       return { to: describe(links, scene), heal };
     },
   };

@@ -14,12 +14,12 @@ import path from "node:path";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { startLogWatch } from "../../support/secrets/log-watch.ts";
-import { findContainment, runContained } from "./containment.ts";
+import { findContainment, runContained } from "../../support/network/containment.ts";
 import { FaultRun, figuresOf } from "./fault-run.ts";
 import type { Outcome } from "./fault-run.ts";
-import { FaultyEnsemble } from "./faulty-ensemble.ts";
-import { LoopbackNetwork } from "./loopback-network.ts";
-import { NamespaceNetwork } from "./namespace-network.ts";
+import { setStage } from "./stage.ts";
+import { LoopbackNetwork } from "../../support/network/loopback-network.ts";
+import { NamespaceNetwork } from "../../support/network/namespace-network.ts";
 
 const { values } = parseArgs({
   options: {
@@ -45,15 +45,17 @@ async function main(): Promise<number> {
     console.log("No network namespaces here: no lost packets, no full disks");
   }
   const ids = Array.from({ length: serverCount }, (_, index) => index + 1);
-  const network = values.contained ? NamespaceNetwork.create(ids) : await LoopbackNetwork.open(ids);
+  const network = values.contained
+    ? await NamespaceNetwork.open(ids)
+    : await LoopbackNetwork.open(ids);
   console.log(`Seed ${seed}: ${serverCount} servers, ${network.description}`);
   const baseFolder = mkdtempSync(path.join(tmpdir(), "ensemble-faults-"));
-  const options = { baseFolder, hasDisks: values.contained };
+  const options = { network, baseFolder, hasDisks: values.contained };
   const logs = startLogWatch();
-  const ensemble = await FaultyEnsemble.start(network, ids, options);
+  const stage = await setStage(serverCount, options);
   const report = (line: string): void => console.log(line);
-  const outcome = await new FaultRun(ensemble, { seed, durationMs, report }).run();
-  await ensemble.stop();
+  const outcome = await new FaultRun(stage, { seed, durationMs, report }).run();
+  await stage.ensemble.dispose();
   return conclude({ ...outcome, problems: [...outcome.problems, ...logs.takeLeaks()] }, baseFolder);
 }
 

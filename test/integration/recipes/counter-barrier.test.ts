@@ -1,7 +1,7 @@
 /** Counters and barriers while replies and sessions are lost. */
 import { expect, test } from "vitest";
 import { Barrier, Counter, DoubleBarrier } from "../../../src/index.ts";
-import { eventually } from "../support/test-ensemble.ts";
+import { eventually } from "../../support/eventually.ts";
 import { twoClients } from "../support/two-clients.ts";
 
 const { steady, shaky, cable, loseSession, loseReply } = await twoClients();

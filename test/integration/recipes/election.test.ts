@@ -4,7 +4,8 @@ import { connect } from "../../../src/client/index.ts";
 import type { EnsembleClient } from "../../../src/client/index.ts";
 import { Election } from "../../../src/recipes/index.ts";
 import type { Candidate, Hold } from "../../../src/recipes/index.ts";
-import { TestEnsemble, eventually } from "../support/test-ensemble.ts";
+import { TestEnsemble } from "../../support/ensemble/test-ensemble.ts";
+import { eventually } from "../../support/eventually.ts";
 
 const IDS = ["one", "two", "three"] as const;
 

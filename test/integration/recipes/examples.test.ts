@@ -9,7 +9,7 @@ import { fileURLToPath, pathToFileURL } from "node:url";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { connect } from "../../../src/index.ts";
 import { temporaryFolder } from "../../support/temporary-folder.ts";
-import { TestEnsemble } from "../support/test-ensemble.ts";
+import { TestEnsemble } from "../../support/ensemble/test-ensemble.ts";
 
 const ROOT = fileURLToPath(new URL("../../../", import.meta.url));
 const LIBRARY = pathToFileURL(path.join(ROOT, "src/index.ts")).href;

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import type { EnsembleClient } from "../../../src/client/index.ts";
 import { Group, Partitioner, Services } from "../../../src/recipes/index.ts";
 import type { Member, ServiceInstance } from "../../../src/recipes/index.ts";
-import { eventually } from "../support/test-ensemble.ts";
+import { eventually } from "../../support/eventually.ts";
 import { twoClients } from "../support/two-clients.ts";
 
 const { steady, shaky, loseSession } = await twoClients();

@@ -5,7 +5,8 @@ import { connect } from "../../../src/client/index.ts";
 import type { EnsembleClient } from "../../../src/client/index.ts";
 import { Lock } from "../../../src/recipes/index.ts";
 import type { Hold } from "../../../src/recipes/index.ts";
-import { TestEnsemble, eventually } from "../support/test-ensemble.ts";
+import { TestEnsemble } from "../../support/ensemble/test-ensemble.ts";
+import { eventually } from "../../support/eventually.ts";
 
 const CONTENDERS = 5;
 

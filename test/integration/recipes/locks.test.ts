@@ -5,7 +5,8 @@ import { connect } from "../../../src/client/index.ts";
 import type { EnsembleClient } from "../../../src/client/index.ts";
 import { Lock, MultiLock, ReadWriteLock, Semaphore } from "../../../src/recipes/index.ts";
 import type { Hold, LockLayoutName } from "../../../src/recipes/index.ts";
-import { TestEnsemble, eventually } from "../support/test-ensemble.ts";
+import { TestEnsemble } from "../../support/ensemble/test-ensemble.ts";
+import { eventually } from "../../support/eventually.ts";
 
 let ensemble: TestEnsemble;
 let clients: EnsembleClient[];

@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { Queue } from "../../../src/index.ts";
 import type { QueueItem } from "../../../src/index.ts";
-import { eventually } from "../support/test-ensemble.ts";
+import { eventually } from "../../support/eventually.ts";
 import { twoClients } from "../support/two-clients.ts";
 
 const { steady, shaky, loseSession, loseReply } = await twoClients();

@@ -5,7 +5,7 @@ import type { EnsembleClient } from "../../../src/client/index.ts";
 import { childrenOf } from "../../../src/recipes/index.ts";
 import { temporaryFolder } from "../../support/temporary-folder.ts";
 import { CommandRun } from "./command-run.ts";
-import { eventually } from "./test-ensemble.ts";
+import { eventually } from "../../support/eventually.ts";
 
 /** A line of shell that runs until the test calls `finish`, or removes the folder. */
 export const UNTIL_FINISHED =

@@ -5,7 +5,7 @@
 import { readFile, writeFile } from "node:fs/promises";
 import type { ZooCfg } from "../../support/ensemble/member-layout.ts";
 import { SlowLink } from "./slow-link.ts";
-import { TestEnsemble } from "./test-ensemble.ts";
+import { TestEnsemble } from "../../support/ensemble/test-ensemble.ts";
 
 /** The delay between two sites in each direction. */
 export const DISTANCE_MS = 50;
@@ -48,7 +48,7 @@ export async function withSites(
   const ensemble = await TestEnsemble.layOut(
     sites.flat().length,
     { syncLimit: 6, ...config },
-    observers,
+    { observers },
   );
   const links: SlowLink[] = [];
   try {

@@ -15,7 +15,7 @@ import type { Credentials } from "../../support/certificates.ts";
 import { MountedSecret } from "../../support/mounted-secret.ts";
 import { temporaryFolder } from "../../support/temporary-folder.ts";
 import { watched } from "../../support/secrets/log-watch.ts";
-import { eventually } from "./test-ensemble.ts";
+import { eventually } from "../../support/eventually.ts";
 
 export const authority = new TestAuthority();
 

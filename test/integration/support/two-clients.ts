@@ -2,7 +2,8 @@
 import { afterAll } from "vitest";
 import { connect } from "../../../src/index.ts";
 import { Cable } from "./cable.ts";
-import { TestEnsemble, eventually } from "./test-ensemble.ts";
+import { TestEnsemble } from "../../support/ensemble/test-ensemble.ts";
+import { eventually } from "../../support/eventually.ts";
 
 /** Use it with a top-level `await`. */
 export async function twoClients() {

@@ -3,7 +3,7 @@
  * servers. Each writer has its own session, on a server that its client chooses.
  */
 import { connect } from "../../support/strict-client.ts";
-import { eventually } from "./test-ensemble.ts";
+import { eventually } from "../../support/eventually.ts";
 import type { WriteRecord } from "./write-history.ts";
 import { Writer, makeNode } from "./writer.ts";
 import type { WriterOptions } from "./writer.ts";

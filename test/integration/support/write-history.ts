@@ -4,7 +4,7 @@
  * without an answer was applied once or not at all. Nothing else may be in the tree. Each write has
  * its own token, so that a tree shows which writes made it.
  */
-import type { TreeDump } from "./tree-dump.ts";
+import type { TreeDump } from "../../support/checks/tree-dump.ts";
 
 /** One write, as its writer knows it. */
 export interface WriteRecord {

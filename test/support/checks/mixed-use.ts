@@ -8,12 +8,12 @@ import type { EnsembleClient } from "../../../src/client/index.ts";
 import { connect } from "../strict-client.ts";
 import { RawSession } from "../clients/raw-session.ts";
 import { expectSameDigests, untilLevel } from "./same-state.ts";
-import type { ServerGroup } from "../ensemble/server-group.ts";
-import { dumpTree } from "./tree-dump.ts";
+import type { TestEnsemble } from "../ensemble/test-ensemble.ts";
+import { dumpFacts } from "./tree-dump.ts";
 
 /** Connects a client to one member alone. */
-export function connectTo(group: ServerGroup, id: number): Promise<EnsembleClient> {
-  return connect(group.addressOf(id));
+export function connectTo(group: TestEnsemble, id: number): Promise<EnsembleClient> {
+  return connect(group.connectString(id));
 }
 
 /**
@@ -22,7 +22,7 @@ export function connectTo(group: ServerGroup, id: number): Promise<EnsembleClien
  * same.
  */
 export async function useAll(
-  group: ServerGroup,
+  group: TestEnsemble,
   ids: readonly number[],
   root: string,
 ): Promise<void> {
@@ -43,8 +43,8 @@ export async function useAll(
 }
 
 /** A ZooKeeper leader may answer a sync before it has applied the last acknowledged write. */
-async function waitForZooKeeperLeader(group: ServerGroup, ids: readonly number[]): Promise<void> {
-  if (group.kindOf(await group.leader()) !== "ensemble") await untilLevel(group, ids);
+async function waitForZooKeeperLeader(group: TestEnsemble, ids: readonly number[]): Promise<void> {
+  if (group.programOf(await group.whenLed()) !== "ensemble") await untilLevel(group, ids);
 }
 
 async function useOne(
@@ -103,8 +103,8 @@ async function writeAll(client: EnsembleClient, mine: string, root: string): Pro
  * Checks that all of `ids` show the same tree, and that they found the same digests on the way to
  * it.
  */
-export async function expectSameTrees(group: ServerGroup, ids: readonly number[]): Promise<void> {
-  const [first, ...others] = await Promise.all(ids.map((id) => dumpTree(group.addressOf(id))));
+export async function expectSameTrees(group: TestEnsemble, ids: readonly number[]): Promise<void> {
+  const [first, ...others] = await Promise.all(ids.map((id) => dumpFacts(group.connectString(id))));
   for (const other of others) expect(other).toEqual(first);
   await untilLevel(group, ids);
   await expectSameDigests(group, ids);
@@ -114,7 +114,7 @@ export async function expectSameTrees(group: ServerGroup, ids: readonly number[]
  * Moves a session from one member to another and closes it there. The first member must then refuse
  * it.
  */
-export async function moveSession(group: ServerGroup, from: number, to: number): Promise<void> {
+export async function moveSession(group: TestEnsemble, from: number, to: number): Promise<void> {
   const { client: fromPort } = group.member(from).ports;
   const { client: toPort } = group.member(to).ports;
   const before = await RawSession.open({ port: fromPort });

@@ -8,10 +8,10 @@ import { expect } from "vitest";
 import { registerInspect } from "../../../src/cli/index.ts";
 import { linesOf } from "../../cli/support/run-commands.ts";
 import { askFourLetterWord } from "../clients/four-letter-word.ts";
-import type { ServerGroup } from "../ensemble/server-group.ts";
+import type { TestEnsemble } from "../ensemble/test-ensemble.ts";
 
 /** Waits until `ids` have applied the same last transaction. Nobody may write to the ensemble. */
-export async function untilLevel(group: ServerGroup, ids: readonly number[]): Promise<void> {
+export async function untilLevel(group: TestEnsemble, ids: readonly number[]): Promise<void> {
   const lastZxids = async (): Promise<number> => {
     const answers = await Promise.all(ids.map((id) => ask(group, id, "srvr")));
     return new Set(answers.map((answer) => /^Zxid: (\S+)$/mu.exec(answer)?.[1])).size;
@@ -24,10 +24,13 @@ export async function untilLevel(group: ServerGroup, ids: readonly number[]): Pr
  * one. No Ensemble server may ever have found a digest other than the leader's. ZooKeeper servers
  * may have, while they replayed writes that were made during a snapshot that they received.
  */
-export async function expectSameDigests(group: ServerGroup, ids: readonly number[]): Promise<void> {
+export async function expectSameDigests(
+  group: TestEnsemble,
+  ids: readonly number[],
+): Promise<void> {
   const shown: Map<string, string>[] = [];
   for (const id of ids) {
-    if (group.kindOf(id) === "ensemble") {
+    if (group.programOf(id) === "ensemble") {
       const count = /^zk_digest_mismatches_count\s+(\S+)$/mu.exec(
         await ask(group, id, "mntr"),
       )?.[1];
@@ -48,13 +51,13 @@ export async function expectSameDigests(group: ServerGroup, ids: readonly number
  * Waits until the files of all members hold the same. A server may apply a transaction before it
  * has logged it, if a quorum of others has. Nobody may write to the ensemble.
  */
-export async function untilSameDisks(group: ServerGroup): Promise<void> {
+export async function untilSameDisks(group: TestEnsemble): Promise<void> {
   const distinct = async () => [...new Set(await statesOnDisk(group, group.ids))];
   await expect.poll(distinct, { timeout: 60_000 }).toEqual([expect.any(String)]);
 }
 
 /** Kills all members when they have logged everything, and checks what they leave behind. */
-export async function killAndCompareDisks(group: ServerGroup): Promise<void> {
+export async function killAndCompareDisks(group: TestEnsemble): Promise<void> {
   await untilSameDisks(group);
   await group.kill();
   const [first, ...others] = await statesOnDisk(group, group.ids);
@@ -66,7 +69,7 @@ export async function killAndCompareDisks(group: ServerGroup): Promise<void> {
  * each. Fails when a file is damaged, or when a tree does not have the digest that its transactions
  * carry.
  */
-async function statesOnDisk(group: ServerGroup, ids: readonly number[]): Promise<string[]> {
+async function statesOnDisk(group: TestEnsemble, ids: readonly number[]): Promise<string[]> {
   return Promise.all(
     ids.map(async (id) => {
       const lines = await inspect("verify", group.member(id).dataFolder);
@@ -81,6 +84,6 @@ export async function inspect(...words: string[]): Promise<string[]> {
   return linesOf([registerInspect], ["inspect", ...words]);
 }
 
-function ask(group: ServerGroup, id: number, word: string): Promise<string> {
+function ask(group: TestEnsemble, id: number, word: string): Promise<string> {
   return askFourLetterWord("127.0.0.1", group.member(id).ports.client, word);
 }

@@ -1,10 +1,9 @@
 /**
- * Reads everything that a server shows of its tree, as data that can be compared: each path's data,
- * Stat, children and ACL. Reads as the super user, so that nothing is hidden or masked; servers
- * under test need {@link superUser}`.config` in their `zoo.cfg`.
+ * Reads the whole tree that one server shows, as data that can be compared. A sync makes the server
+ * catch up first.
  */
 import { createHash } from "node:crypto";
-import type { EnsembleClient } from "../../../src/client/index.ts";
+import type { ClientOptions, EnsembleClient, Stat } from "../../../src/client/index.ts";
 import { connect } from "../strict-client.ts";
 
 /** The super user's credentials, and the settings that they need in a `zoo.cfg`. */
@@ -16,43 +15,77 @@ export const superUser = {
   },
 } as const;
 
-/** The tree of one server: a readable line of facts per path, sorted by path. */
-export type TreeDump = ReadonlyMap<string, string>;
+/** A node as a client reads it. */
+export interface DumpedNode {
+  readonly data: string;
+  readonly stat: Stat;
+}
 
-/** Nodes that are read at the same time, with three requests each. */
-const NODES_AT_A_TIME = 200;
+/** All nodes of a server, by path. */
+export type TreeDump = ReadonlyMap<string, DumpedNode>;
 
-/** Reads the whole tree of the server at `address`, after a sync. */
-export async function dumpTree(address: string): Promise<TreeDump> {
-  const client = await connect(address, {
-    auth: [{ scheme: "digest", auth: superUser.auth }],
-    sessionTimeoutMs: 10_000,
+/** All nodes of a server, sorted by path: a readable line of facts for each. */
+export type TreeFacts = ReadonlyMap<string, string>;
+
+/** Nodes that are read at the same time, with up to three requests each. */
+const NODES_AT_A_TIME = 300;
+
+/** Reads the data and Stat of all nodes, as a client with `options`. */
+export function dumpTree(address: string, options: ClientOptions = {}): Promise<TreeDump> {
+  return readTree(address, options, async (client, path) => {
+    const { data, stat } = await client.getData(path);
+    return { data: data?.toString("latin1") ?? "", stat };
   });
+}
+
+/** Returns the dump as sorted lines, which are easy to read when a comparison fails. */
+export function formatDump(dump: TreeDump): string[] {
+  const lines = [...dump].map(([path, { data, stat }]) => {
+    const fields = Object.entries(stat).map(([name, value]) => `${name}=${String(value)}`);
+    return `${path} "${data}" ${fields.join(" ")}`;
+  });
+  return lines.sort();
+}
+
+/**
+ * Reads the data, Stat and ACL of all nodes. It reads as the super user, so that nothing is hidden
+ * or masked: the server needs {@link superUser}`.config` in its `zoo.cfg`.
+ */
+export async function dumpFacts(address: string): Promise<TreeFacts> {
+  const options = { auth: [{ scheme: "digest", auth: superUser.auth }], sessionTimeoutMs: 10_000 };
+  const facts = await readTree(address, options, readFacts);
+  return new Map([...facts].sort(([a], [b]) => (a < b ? -1 : 1)));
+}
+
+async function readTree<Node>(
+  address: string,
+  options: ClientOptions,
+  readNode: (client: EnsembleClient, path: string) => Promise<Node>,
+): Promise<Map<string, Node>> {
+  const client = await connect(address, options);
   try {
     await client.sync("/");
-    const dump = new Map<string, string>();
+    const nodes = new Map<string, Node>();
     const open = ["/"];
     while (open.length > 0) {
-      const some = open.splice(0, NODES_AT_A_TIME);
-      const below = await Promise.all(some.map((path) => dumpNode(client, path, dump)));
-      open.push(...below.flat());
+      const read = open.splice(0, NODES_AT_A_TIME).map(async (path) => {
+        const [node, { children }] = await Promise.all([
+          readNode(client, path),
+          client.getChildren(path),
+        ]);
+        nodes.set(path, node);
+        for (const child of children) open.push(path === "/" ? `/${child}` : `${path}/${child}`);
+      });
+      await Promise.all(read);
     }
-    return new Map([...dump].sort(([a], [b]) => (a < b ? -1 : 1)));
+    return nodes;
   } finally {
     await client.close();
   }
 }
 
-async function dumpNode(
-  client: EnsembleClient,
-  path: string,
-  dump: Map<string, string>,
-): Promise<string[]> {
-  const [{ data, stat }, { acl }, { children }] = await Promise.all([
-    client.getData(path),
-    client.getAcl(path),
-    client.getChildren(path),
-  ]);
+async function readFacts(client: EnsembleClient, path: string): Promise<string> {
+  const [{ data, stat }, { acl }] = await Promise.all([client.getData(path), client.getAcl(path)]);
   const facts = {
     data: data === null ? null : data.length > 64 ? hashOf(data) : data.toString("latin1"),
     ...stat,
@@ -60,11 +93,7 @@ async function dumpNode(
     ...(path === "/zookeeper/config" ? { mtimeMs: "any" } : {}),
     acl: acl.map(({ perms, id }) => `${id.scheme}:${id.id}:${perms}`),
   };
-  dump.set(
-    path,
-    JSON.stringify(facts, (_, value: unknown) => plain(value)),
-  );
-  return children.map((child) => (path === "/" ? `/${child}` : `${path}/${child}`));
+  return JSON.stringify(facts, (_, value: unknown) => plain(value));
 }
 
 function hashOf(data: Buffer): string {

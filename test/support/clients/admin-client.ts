@@ -1,12 +1,11 @@
 /**
- * Sends requests to a server's admin port, on loopback by default. Gives each server of a group its
- * own admin port.
+ * Sends requests to a server's admin port, on loopback by default. Enables the admin servers of an
+ * ensemble.
  */
 import { appendFile } from "node:fs/promises";
 import { request } from "node:http";
 import type { IncomingHttpHeaders } from "node:http";
-import { findFreePorts } from "../processes/ports.ts";
-import type { ServerGroup } from "../ensemble/server-group.ts";
+import type { TestEnsemble } from "../ensemble/test-ensemble.ts";
 
 /** An HTTP answer, unchanged. */
 export interface AdminAnswer {
@@ -61,15 +60,10 @@ export async function askAdminJson(
 }
 
 /** Enables the admin servers of all members. Returns their ports, by ascending id. */
-export async function enableAdminServers(group: ServerGroup): Promise<number[]> {
-  const ports = await findFreePorts(group.ids.length);
-  for (const [index, { zooCfgPath }] of group.members.entries()) {
-    const lines = [
-      "admin.enableServer=true",
-      "admin.serverAddress=127.0.0.1",
-      `admin.serverPort=${ports[index]}`,
-    ];
-    await appendFile(zooCfgPath, `${lines.join("\n")}\n`);
+export async function enableAdminServers({ members }: TestEnsemble): Promise<number[]> {
+  for (const { zooCfgPath, host, ports } of members) {
+    const lines = `admin.serverAddress=${host}\nadmin.serverPort=${ports.admin}\n`;
+    await appendFile(zooCfgPath, `admin.enableServer=true\n${lines}`);
   }
-  return ports;
+  return members.map(({ ports }) => ports.admin);
 }

@@ -1,11 +1,14 @@
 /**
- * Lays out the folders and `zoo.cfg` files of a standalone server or of an ensemble on loopback:
+ * Lays out the folders and `zoo.cfg` files of a standalone server or of an ensemble:
  * one folder per server with `zoo.cfg`, `data/` and `data/myid`. Ensemble and ZooKeeper servers
  * start from the same files, which makes them comparable.
  */
-import { mkdir, readFile, writeFile } from "node:fs/promises";
+import { mkdir, writeFile } from "node:fs/promises";
 import path from "node:path";
+import type { ServerRole } from "../../../src/wire/index.ts";
 import { WORKERS_LINE } from "../client-workers.ts";
+import { mountDisk } from "../mount-disk.ts";
+import type { Network } from "../network/network.ts";
 import { findFreePorts } from "../processes/ports.ts";
 
 /** Keys and values of a `zoo.cfg`, in the order in which they are written. */
@@ -16,6 +19,8 @@ export interface MemberPorts {
   readonly client: number;
   readonly quorum: number;
   readonly election: number;
+  /** Free for an admin server, which is off by default. */
+  readonly admin: number;
 }
 
 /** One server's folder and files. */
@@ -25,6 +30,8 @@ export interface MemberLayout {
   readonly folder: string;
   readonly zooCfgPath: string;
   readonly dataFolder: string;
+  /** The address for clients. */
+  readonly host: string;
   readonly ports: MemberPorts;
 }
 
@@ -32,16 +39,19 @@ export interface MemberLayout {
 export interface LayoutOptions {
   /** Each server gets `<baseFolder>/server-<id>`. */
   readonly baseFolder: string;
-  /** One entry per server. @default free ports */
-  readonly ports?: readonly MemberPorts[];
   /** Further keys for every server's zoo.cfg; they override the defaults. */
   readonly config?: ZooCfg;
   /** Ids of the observers. @default none */
   readonly observers?: readonly number[];
-  /**
-   * Whether server N listens for other servers at 127.0.0.N, with the same ports for all servers.
-   */
+  /** Whether server N listens for other servers at 127.0.0.N. */
   readonly hasOwnAddresses?: boolean;
+  /** A network that can be broken, with an address for each server. @default loopback */
+  readonly network?: Network;
+  /**
+   * "blank" is a data folder without `myid`, like a new volume. With `bytes`, each server has a
+   * file system of that size, which takes root. @default a folder with `myid`
+   */
+  readonly disk?: "blank" | { readonly bytes: number };
 }
 
 /** Returns the text of a `zoo.cfg` with these keys. */
@@ -56,54 +66,64 @@ export async function layOutEnsemble(
   count: number,
   options: LayoutOptions,
 ): Promise<MemberLayout[]> {
-  const ports = options.ports ?? (await findMemberPorts(count));
-  if (ports.length !== count) {
-    throw new RangeError(`Cannot lay out ${count} servers: ports are given for ${ports.length}`);
+  const { network, disk } = options;
+  const members: MemberLayout[] = [];
+  for (let id = 1; id <= count; id++) {
+    const folder = path.resolve(options.baseFolder, `server-${id}`);
+    const dataFolder = path.join(folder, "data");
+    await mkdir(dataFolder, { recursive: true });
+    if (typeof disk === "object") mountDisk(dataFolder, disk.bytes);
+    if (disk !== "blank") await writeFile(path.join(dataFolder, "myid"), `${id}\n`);
+    // A server writes lists of members beside this file, so it lies on the disk that can be full.
+    const zooCfgPath = path.join(typeof disk === "object" ? dataFolder : folder, "zoo.cfg");
+    const host = network?.hostOf(id) ?? "127.0.0.1";
+    const ports = network?.ports ?? (await findMemberPorts());
+    members.push({ id, folder, zooCfgPath, dataFolder, host, ports });
   }
-  const members = ports.map((memberPorts, index): MemberLayout => {
-    const folder = path.join(path.resolve(options.baseFolder), `server-${index + 1}`);
-    return {
-      id: index + 1,
-      folder,
-      zooCfgPath: path.join(folder, "zoo.cfg"),
-      dataFolder: path.join(folder, "data"),
-      ports: memberPorts,
-    };
-  });
   for (const member of members) {
-    await mkdir(member.dataFolder, { recursive: true });
-    await writeFile(path.join(member.dataFolder, "myid"), `${member.id}\n`);
-    const config = { ...memberConfig(member, members, options), ...options.config };
-    await writeFile(member.zooCfgPath, WORKERS_LINE + formatZooCfg(config));
+    const text =
+      network === undefined
+        ? formatZooCfg({ ...memberConfig(member, members, options), ...options.config })
+        : formatZooCfg({ dataDir: member.dataFolder, ...options.config }) +
+          serverLinesOn(network, member.id, members, options);
+    await writeFile(member.zooCfgPath, WORKERS_LINE + text);
   }
   return members;
 }
 
 /** Returns the connection string of these servers. */
-export function connectStringOf(members: readonly { ports: MemberPorts }[]): string {
-  return members.map((member) => `127.0.0.1:${member.ports.client}`).join(",");
+export function connectStringOf(members: readonly MemberLayout[]): string {
+  return members.map(({ host, ports }) => `${host}:${ports.client}`).join(",");
 }
 
-/** Returns the `clientPort` of a zoo.cfg. @throws Error when the file has none. */
-export async function readClientPort(zooCfgPath: string): Promise<number> {
-  const text = await readFile(zooCfgPath, "utf8");
-  const port = /^\s*clientPort\s*=\s*(\d+)\s*$/m.exec(text)?.[1];
-  if (port === undefined) {
-    throw new Error(`Cannot tell where a server would serve: no clientPort in ${zooCfgPath}`);
-  }
-  return Number(port);
+/** Returns a server's line with its client address. Other servers reach it at `peerHost`. */
+export function serverLineOf(
+  { id, host, ports }: MemberLayout,
+  role: ServerRole = "participant",
+  peerHost = host,
+): string {
+  return `server.${id}=${peerHost}:${ports.quorum}:${ports.election}:${role};${host}:${ports.client}`;
 }
 
-async function findMemberPorts(count: number): Promise<MemberPorts[]> {
-  const free = await findFreePorts(count * 3);
-  return Array.from({ length: count }, (_, index) => {
-    const [client, quorum, election] = free.slice(index * 3, index * 3 + 3) as [
-      number,
-      number,
-      number,
-    ];
-    return { client, quorum, election };
+/** Claims the ports of one server. */
+export async function findMemberPorts(): Promise<MemberPorts> {
+  const [client = 0, quorum = 0, election = 0, admin = 0] = await findFreePorts(4);
+  return { client, quorum, election, admin };
+}
+
+/** Returns the lines of all servers, with the addresses under which `viewer` knows them. */
+function serverLinesOn(
+  network: Network,
+  viewer: number,
+  members: readonly MemberLayout[],
+  { observers = [] }: LayoutOptions,
+): string {
+  const lines = members.map((member) => {
+    const role = observers.includes(member.id) ? "observer" : "participant";
+    const host = member.id === viewer ? member.host : network.peerHost(viewer, member.id);
+    return `${serverLineOf(member, role, host)}\n`;
   });
+  return lines.join("");
 }
 
 function memberConfig(

@@ -1,26 +1,16 @@
 /**
- * The real Apache ZooKeeper: installs its jars once with Maven into the cache folder, starts its
- * servers and runs its command line client. The jars are those that Maven Central publishes, with
+ * The real Apache ZooKeeper: installs its jars once with Maven into the cache folder, and runs
+ * its command line client. The jars are those that Maven Central publishes, with
  * the runtime libraries that the release itself ships (versions taken from the release's own parent
- * POM). The admin server is off unless the configuration enables it. JVM flags are those of the
- * stock start script.
+ * POM).
  */
 import { mkdir, readdir, writeFile } from "node:fs/promises";
 import path from "node:path";
 import { cachedPath, installOnce, isCached } from "./cache.ts";
-import {
-  connectStringOf,
-  formatZooCfg,
-  layOutEnsemble,
-  readClientPort,
-} from "../ensemble/member-layout.ts";
-import type { LayoutOptions, MemberLayout, ZooCfg } from "../ensemble/member-layout.ts";
 import { copyJars } from "./maven.ts";
 import { requireTools } from "./missing-tools.ts";
 import { runCommand } from "../processes/run-command.ts";
 import type { CommandResult } from "../processes/run-command.ts";
-import { startServerProcess, waitUntilServing } from "../processes/server-process.ts";
-import type { ServerProcess } from "../processes/server-process.ts";
 
 /**
  * Versions of each line to try, the preferred one first; the others are for mirrors that lag
@@ -35,14 +25,6 @@ const VERSIONS = {
 } as const;
 const CLI_TIMEOUT_MS = 30_000;
 
-/** JVM flags that the release's `zkServer.sh` passes by default. */
-const APACHE_JVM_FLAGS: readonly string[] = [
-  "-Xmx1000m",
-  "-XX:+HeapDumpOnOutOfMemoryError",
-  "-Dcom.sun.management.jmxremote",
-  "-Dcom.sun.management.jmxremote.local.only=false",
-];
-
 /** A release line: one that is maintained, or an old one whose files are still in use. */
 export type ApacheLine = keyof typeof VERSIONS;
 
@@ -54,34 +36,6 @@ export interface ApacheZooKeeper {
   readonly folder: string;
   /** For `java -cp`; holds a wildcard, so it must not pass through a shell. */
   readonly classPath: string;
-}
-
-/** How to start one ZooKeeper server; exactly one of `zooCfgPath` and `config` must be given. */
-export interface ApacheServerOptions {
-  readonly zooCfgPath?: string;
-  /** Written to `<folder>/zoo.cfg`. */
-  readonly config?: ZooCfg;
-  /** Working directory and place of the log. Must exist. */
-  readonly folder: string;
-  /** @default "apache" */
-  readonly name?: string;
-  /** @default "3.9" */
-  readonly line?: ApacheLine;
-  /** Replaces the flags of the stock start script. */
-  readonly jvmFlags?: readonly string[];
-  /**
-   * Whether to wait until the server serves; false for a member that cannot serve alone.
-   * @default true
-   */
-  readonly wait?: boolean;
-}
-
-/** Servers of one ensemble with their files, in order of id. */
-export interface ApacheEnsemble {
-  readonly members: readonly MemberLayout[];
-  readonly servers: readonly ServerProcess[];
-  readonly connectString: string;
-  stop(): Promise<void>;
 }
 
 /**
@@ -106,54 +60,6 @@ export async function installApacheZooKeeper(line: ApacheLine = "3.9"): Promise<
     }
   }
   throw new AggregateError(failures, `Cannot install Apache ZooKeeper ${versions.join(" or ")}`);
-}
-
-/** Starts one ZooKeeper server and, unless `wait` is false, waits until it serves. */
-export async function startApacheServer(options: ApacheServerOptions): Promise<ServerProcess> {
-  const { classPath } = await installApacheZooKeeper(options.line);
-  const zooCfgPath = await zooCfgOf(options);
-  const server = await startServerProcess({
-    name: options.name ?? "apache",
-    file: "java",
-    args: [
-      ...(options.jvmFlags ?? APACHE_JVM_FLAGS),
-      "-Dzookeeper.admin.enableServer=false",
-      "-cp",
-      classPath,
-      "org.apache.zookeeper.server.quorum.QuorumPeerMain",
-      zooCfgPath,
-    ],
-    folder: options.folder,
-    clientPort: await readClientPort(zooCfgPath),
-  });
-  if (options.wait ?? true) {
-    await waitUntilServingOrKill([server]);
-  }
-  return server;
-}
-
-/** Lays out and starts `count` ZooKeeper servers, standalone when `count` is 1; waits for all. */
-export async function startApacheEnsemble(
-  count: number,
-  options: LayoutOptions,
-): Promise<ApacheEnsemble> {
-  await installApacheZooKeeper();
-  const members = await layOutEnsemble(count, options);
-  const servers: ServerProcess[] = [];
-  for (const { id, folder, zooCfgPath } of members) {
-    servers.push(
-      await startApacheServer({ name: `apache-${id}`, folder, zooCfgPath, wait: false }),
-    );
-  }
-  await waitUntilServingOrKill(servers);
-  return {
-    members,
-    servers,
-    connectString: connectStringOf(members),
-    stop: async () => {
-      await Promise.all(servers.map((server) => server.stop()));
-    },
-  };
 }
 
 /**
@@ -273,27 +179,6 @@ async function build(version: string, folder: string): Promise<void> {
     artifacts: [{ ...zookeeper, name: "zookeeper" }, ...provided],
     managedBy: { ...zookeeper, name: "parent" },
   });
-}
-
-async function zooCfgOf(options: ApacheServerOptions): Promise<string> {
-  if (options.zooCfgPath !== undefined && options.config === undefined) {
-    return path.resolve(options.zooCfgPath);
-  }
-  if (options.config === undefined || options.zooCfgPath !== undefined) {
-    throw new TypeError("Cannot start a server: give either zooCfgPath or config");
-  }
-  const zooCfgPath = path.resolve(options.folder, "zoo.cfg");
-  await writeFile(zooCfgPath, formatZooCfg(options.config));
-  return zooCfgPath;
-}
-
-async function waitUntilServingOrKill(servers: readonly ServerProcess[]): Promise<void> {
-  try {
-    await waitUntilServing(servers);
-  } catch (error) {
-    await Promise.all(servers.map((server) => server.kill()));
-    throw error;
-  }
 }
 
 const LOGBACK_XML = `<configuration>

@@ -1,13 +1,14 @@
 /**
  * The cache folder outside the checkout. The real peers (Apache ZooKeeper's jars, a Python
  * environment with kazoo) are installed there once, and later runs find them again. An entry is
- * built in a separate folder and then renamed, so an entry that exists is complete. Two runs that
- * build the same entry at the same time both get a good one.
+ * built in a separate folder and then renamed, so an entry that exists is complete. Of two processes
+ * that want the same entry, one builds it and the other waits.
  */
 import { existsSync } from "node:fs";
 import { mkdir, mkdtemp, rename, rm } from "node:fs/promises";
 import { homedir } from "node:os";
 import path from "node:path";
+import { exclusively } from "../processes/claim.ts";
 
 /** Returns `$ENSEMBLE_CACHE`, else `$XDG_CACHE_HOME/ensemble`, else `~/.cache/ensemble`. */
 export function cacheFolder(): string {
@@ -40,22 +41,20 @@ export async function installOnce(
   build: (folder: string) => Promise<void>,
 ): Promise<string> {
   const target = cachedPath(name);
-  if (existsSync(target)) {
-    return target;
-  }
-  await mkdir(cacheFolder(), { recursive: true });
-  const building = await mkdtemp(path.join(cacheFolder(), `.building-${name}-`));
-  try {
-    await build(building);
-    await rename(building, target);
-  } catch (error) {
-    await rm(building, { recursive: true, force: true });
-    // Another run may have finished the same entry first. Its folder is as good as ours.
-    if (isTargetTaken(error) && existsSync(target)) {
-      return target;
+  if (existsSync(target)) return target;
+  await exclusively(target, async () => {
+    if (existsSync(target)) return;
+    await mkdir(cacheFolder(), { recursive: true });
+    const building = await mkdtemp(path.join(cacheFolder(), `.building-${name}-`));
+    try {
+      await build(building);
+      await rename(building, target);
+    } catch (error) {
+      await rm(building, { recursive: true, force: true });
+      // A process that does not see our lock may have finished first. Its folder is as good.
+      if (!isTargetTaken(error) || !existsSync(target)) throw error;
     }
-    throw error;
-  }
+  });
   return target;
 }
 

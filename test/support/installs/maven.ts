@@ -4,6 +4,7 @@
  */
 import { rename, writeFile } from "node:fs/promises";
 import path from "node:path";
+import { exclusively } from "../processes/claim.ts";
 import { runCommand } from "../processes/run-command.ts";
 
 const TIMEOUT_MS = 300_000;
@@ -25,20 +26,18 @@ export interface Jars {
 }
 
 /** Fills `<folder>/lib` with `jars` and everything that they need at run time. */
-export async function copyJars(folder: string, jars: Jars): Promise<void> {
-  await writeFile(path.join(folder, "pom.xml"), pomOf(jars));
-  await runCommand(
-    "mvn",
-    [
-      "--batch-mode",
-      "--quiet",
-      "dependency:copy-dependencies",
-      "-DincludeScope=runtime",
-      // A half-filled folder must never have the final name, so Maven fills a separate folder.
-      "-DoutputDirectory=lib.new",
-    ],
-    { cwd: folder, timeoutMs: TIMEOUT_MS },
-  );
+export function copyJars(folder: string, jars: Jars): Promise<void> {
+  return copyJarsOfPom(folder, pomOf(jars));
+}
+
+/** Does the same for the dependencies in the text of a POM. */
+export async function copyJarsOfPom(folder: string, pom: string): Promise<void> {
+  await writeFile(path.join(folder, "pom.xml"), pom);
+  const copy = ["dependency:copy-dependencies", "-DincludeScope=runtime"];
+  // A half-filled folder must never have the final name, so Maven fills a separate folder.
+  const args = ["--batch-mode", "--quiet", ...copy, "-DoutputDirectory=lib.new"];
+  // Maven does not lock its local repository, which all of its runs share.
+  await exclusively("maven", () => runCommand("mvn", args, { cwd: folder, timeoutMs: TIMEOUT_MS }));
   await rename(path.join(folder, "lib.new"), path.join(folder, "lib"));
 }
 

@@ -11,7 +11,7 @@ import {
   systemTimers,
 } from "../../../src/operator/kube/index.ts";
 import { Controller } from "../../../src/operator/reconcile/controller.ts";
-import { eventually } from "../../integration/support/test-ensemble.ts";
+import { eventually } from "../eventually.ts";
 import { FakeApiServer } from "../../operator/kube/support/fake-api-server.ts";
 import type { Json } from "../../operator/kube/support/fake-api-server.ts";
 import { configOf } from "../../operator/kube/support/fixture.ts";

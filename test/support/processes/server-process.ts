@@ -22,7 +22,8 @@ export interface ServerCommand {
   readonly args: readonly string[];
   /** Working directory; the log is written here as `<name>.log`, appended over restarts. */
   readonly folder: string;
-  /** The port where the server will serve clients, on 127.0.0.1. */
+  /** The address where the server will serve clients. @default "127.0.0.1" */
+  readonly host?: string;
   readonly clientPort: number;
   readonly env?: Readonly<Record<string, string>>;
 }
@@ -31,6 +32,7 @@ export interface ServerCommand {
 export interface ServerProcess {
   readonly name: string;
   readonly pid: number;
+  readonly host: string;
   readonly clientPort: number;
   /** File with the server's standard output and standard error. */
   readonly logPath: string;
@@ -84,6 +86,7 @@ export async function startServerProcess(command: ServerCommand): Promise<Server
   return {
     name: command.name,
     pid,
+    host: command.host ?? "127.0.0.1",
     clientPort: command.clientPort,
     logPath,
     exited,
@@ -126,7 +129,7 @@ export async function waitUntilServing(
             (await describeLog(server)),
         );
       }
-      mode = await askServerMode("127.0.0.1", server.clientPort);
+      mode = await askServerMode(server.host, server.clientPort);
       if (mode === undefined) {
         await sleep(POLL_MS);
       }

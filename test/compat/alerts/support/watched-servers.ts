@@ -2,7 +2,8 @@
 import { appendFileSync } from "node:fs";
 import { onTestFinished } from "vitest";
 import type { EnsembleClient } from "../../../../src/client/index.ts";
-import { TestEnsemble, eventually } from "../../../integration/support/test-ensemble.ts";
+import { TestEnsemble } from "../../../support/ensemble/test-ensemble.ts";
+import { eventually } from "../../../support/eventually.ts";
 import { connect } from "../../../support/strict-client.ts";
 import { formatZooCfg } from "../../../support/ensemble/member-layout.ts";
 import type { ZooCfg } from "../../../support/ensemble/member-layout.ts";
@@ -34,7 +35,7 @@ export class WatchedServers {
 
   /** Writes the files of the servers, and starts none. */
   static async layOut(count: number, config: ZooCfg = {}): Promise<WatchedServers> {
-    const ensemble = await TestEnsemble.layOut(count, { ...patient, ...config }, []);
+    const ensemble = await TestEnsemble.layOut(count, { ...patient, ...config });
     onTestFinished(() => ensemble.dispose());
     const ports = await findFreePorts(count);
     for (const [index, port] of ports.entries()) {
@@ -49,7 +50,7 @@ export class WatchedServers {
 
   static async start(count: number, config: ZooCfg = {}, env = {}): Promise<WatchedServers> {
     const servers = await WatchedServers.layOut(count, config);
-    for (const id of servers.ensemble.ids) await servers.ensemble.startServer(id, env);
+    for (const id of servers.ensemble.ids) await servers.ensemble.startServer(id, { env });
     await servers.whenWhole();
     return servers;
   }

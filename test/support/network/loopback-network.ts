@@ -6,26 +6,26 @@
  */
 import { createConnection, createServer } from "node:net";
 import type { Server, Socket } from "node:net";
+import { findMemberPorts } from "../ensemble/member-layout.ts";
+import type { MemberPorts } from "../ensemble/member-layout.ts";
 import type { Impairment, Network } from "./network.ts";
-
-/** The ports that servers talk to each other on. */
-const peerPorts = [2888, 3888];
 
 export class LoopbackNetwork implements Network {
   readonly description = "addresses of loopback, no lost packets";
   readonly kinds = ["cut"] as const;
   readonly isUniform = false;
   readonly hasClients = false;
+  readonly ports: MemberPorts;
   readonly #relays: Relay[] = [];
-  readonly #block: number;
 
-  private constructor(block: number) {
-    this.#block = block;
+  private constructor(ports: MemberPorts) {
+    this.ports = ports;
   }
 
   static async open(ids: readonly number[]): Promise<LoopbackNetwork> {
-    // Simultaneous runs have different addresses.
-    const network = new LoopbackNetwork(process.pid % 200);
+    // Simultaneous runs have the same addresses, but different ports.
+    const network = new LoopbackNetwork(await findMemberPorts());
+    const peerPorts = [network.ports.quorum, network.ports.election];
     for (const from of ids) {
       for (const to of ids) {
         if (from === to) continue;
@@ -36,11 +36,11 @@ export class LoopbackNetwork implements Network {
   }
 
   hostOf(id: number): string {
-    return `127.77.${this.#block}.${id}`;
+    return `127.77.0.${id}`;
   }
 
   peerHost(viewer: number, id: number): string {
-    return `127.77.${this.#block}.${viewer * 10 + id}`;
+    return `127.77.0.${viewer * 10 + id}`;
   }
 
   commandOf(_id: number, commandLine: readonly string[]): readonly string[] {

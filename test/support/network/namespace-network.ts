@@ -6,6 +6,8 @@
  */
 import { spawnSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
+import { findMemberPorts } from "../ensemble/member-layout.ts";
+import type { MemberPorts } from "../ensemble/member-layout.ts";
 import type { End, Impairment, Network } from "./network.ts";
 
 const verdicts: Readonly<Record<Impairment["kind"], string>> = {
@@ -19,18 +21,19 @@ export class NamespaceNetwork implements Network {
   readonly kinds = ["cut", "lossy", "narrow"] as const;
   readonly isUniform = true;
   readonly hasClients = true;
+  readonly ports: MemberPorts;
 
-  private constructor() {
-    // `create` makes instances.
+  private constructor(ports: MemberPorts) {
+    this.ports = ports;
   }
 
-  static create(ids: readonly number[]): NamespaceNetwork {
+  static async open(ids: readonly number[]): Promise<NamespaceNetwork> {
     // Names of namespaces are files in /run, which everybody shares. This mount makes them private.
     run("mount", ["-t", "tmpfs", "tmpfs", "/run"]);
     run("ip", ["link", "set", "lo", "up"]);
     writeFileSync("/proc/sys/net/ipv4/ip_forward", "1");
     for (const id of ids) addServer(id);
-    const network = new NamespaceNetwork();
+    const network = new NamespaceNetwork(await findMemberPorts());
     run("nft", ["-f", "-"], chainsOf([]));
     return network;
   }

@@ -26,6 +26,8 @@ export interface Network {
   readonly hasClients: boolean;
   /** Whether all servers know each other under the same addresses. */
   readonly isUniform: boolean;
+  /** The ports of every server. They can be the same, because each server has its own address. */
+  readonly ports: Readonly<Record<"client" | "quorum" | "election" | "admin", number>>;
   /** Returns the host on which a server listens. */
   hostOf(id: number): string;
   /** Returns the host under which `viewer` knows a server; the same as `hostOf` if `isUniform`. */

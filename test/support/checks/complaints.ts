@@ -1,0 +1,50 @@
+/** Finds errors and wrong digests in the logs of Ensemble and ZooKeeper servers. */
+import type { Program } from "../ensemble/programs.ts";
+import type { TestEnsemble } from "../ensemble/test-ensemble.ts";
+
+const COMPLAINT = /"level":"error"| (?:ERROR|FATAL) |digest.* (?:not|mismatch)/iu;
+/** A warning of a ZooKeeper server about the digest in its own snapshot. */
+const SNAPSHOT_DIGEST = /Message:Digests are not matching\. Value is Zxid\./u;
+/**
+ * Lines that a ZooKeeper server logs although nothing is wrong. A client that asked for `srvr` has
+ * closed already, a learner was killed, or the server is stopped while it looks for a leader. The
+ * next line may give the cause.
+ * The digest in a ZooKeeper snapshot may belong to the transaction before the last one there. The
+ * server warns of that when it starts. If trees differ, it also logs "First digest mismatch on
+ * txn".
+ */
+const NOISE = [
+  /Error (?:closing a command socket|sending data synchronously)/u,
+  // Any thread may be the first to meet a closed connection, or the end of its server's role.
+  /\njava\.net\.(?:Socket|Connect)Exception/u,
+  /\njava\.\S+\.(?:ClosedChannel|CancelledKey|Interrupted|RejectedExecution)Exception/u,
+  // Elsewhere, this exception may mean that a record is too short.
+  /(?:in LearnerHandler(?:: )?|reading or writing challenge)\njava\.io\.EOFException/u,
+  SNAPSHOT_DIGEST,
+];
+
+/**
+ * Returns what servers have logged while they ran one of `programs`, over all servers and runs.
+ * ZooKeeper servers log more when they lose a leader, or receive a snapshot, while clients write.
+ */
+export function complaintsOf(
+  ensemble: TestEnsemble,
+  programs: readonly Program[] = ["apache", "apache-3.8", "ensemble"],
+): string[] {
+  const logs = ensemble.ids.flatMap((id) => programs.map((one) => ensemble.logText(id, one)));
+  return logs.flatMap((log) =>
+    log.split("\n").flatMap((line, at, lines) => {
+      if (!COMPLAINT.test(line) || isNoise(lines, at)) return [];
+      const next = lines[at + 1] ?? "";
+      // An exception is on the next line, which is then not a log record.
+      const isThrown = next !== "" && !/^(?:\d{4}-|\{)/u.test(next);
+      return isThrown ? `${line}\n${next}` : line;
+    }),
+  );
+}
+
+/** Whether the line at `at` matches {@link NOISE}. */
+export function isNoise(lines: readonly string[], at: number): boolean {
+  const both = lines.slice(at, at + 2).join("\n");
+  return NOISE.some((known) => known.test(both));
+}

@@ -1,0 +1,36 @@
+/** Settings and options of the fixture that many tests share. */
+import type { ZooCfg } from "./member-layout.ts";
+import type { Program } from "./programs.ts";
+import { TestEnsemble } from "./test-ensemble.ts";
+import type { EnsembleOptions } from "./test-ensemble.ts";
+
+/** A small heap and a quick start, because several servers share the machine. */
+const SMALL_JVM = ["-Xmx256m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"];
+
+/**
+ * Lays out servers that keep their leader when the machine or its disk stalls. It suits ensembles
+ * with ZooKeeper servers, which wait longer after each failed election.
+ */
+export function layOutSteady(
+  count: number,
+  config: ZooCfg = {},
+  { jvmFlags = [], ...options }: EnsembleOptions = {},
+): Promise<TestEnsemble> {
+  return TestEnsemble.layOut(
+    count,
+    { syncLimit: 20, preAllocSize: 1024, ...config },
+    { timeoutMs: 90_000, jvmFlags: [...SMALL_JVM, ...jvmFlags], ...options },
+  );
+}
+
+/** Starts servers with the settings of ZooKeeper's sample file, such as ticks of 2 s. */
+export async function startStock(
+  program: Program,
+  count: number,
+  config: ZooCfg = {},
+  options: EnsembleOptions = {},
+): Promise<TestEnsemble> {
+  const stock = { defaults: {}, timeoutMs: 60_000, ...options };
+  const ensemble = await TestEnsemble.layOut(count, config, stock);
+  return ensemble.setUp(() => ensemble.start(program));
+}

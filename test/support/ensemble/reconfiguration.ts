@@ -1,0 +1,65 @@
+/**
+ * Ensembles whose members change. Each server has a folder and ports from the start. A test starts
+ * it with the list of members that it should know, and lets it join, move or leave.
+ */
+import { writeFile } from "node:fs/promises";
+import type { EnsembleConfig, MembershipChange } from "../../../src/client/index.ts";
+import type { ServerRole } from "../../../src/wire/index.ts";
+import { eventually } from "../eventually.ts";
+import { formatZooCfg } from "./member-layout.ts";
+import type { ZooCfg } from "./member-layout.ts";
+import { TestEnsemble } from "./test-ensemble.ts";
+
+const RECONFIGURABLE: ZooCfg = {
+  initLimit: 20,
+  syncLimit: 8,
+  reconfigEnabled: true,
+  standaloneEnabled: false,
+  skipACL: "yes",
+  "admin.enableServer": false,
+};
+
+/**
+ * Errors after which a reconfiguration is tried again. The answer is lost if the server that should
+ * give it follows another leader by then. The same change may be requested twice.
+ */
+const PASSING = new Set(["newConfigNoQuorum", "reconfigInProgress", "connectionLoss"]);
+
+/** Lays out `count` servers that anybody may reconfigure. */
+export function layOutReconfigurable(count: number, config: ZooCfg = {}): Promise<TestEnsemble> {
+  return TestEnsemble.layOut(count, { ...RECONFIGURABLE, ...config }, { timeoutMs: 40_000 });
+}
+
+/** Starts a server with a new configuration file that lists `ids`, and returns at once. */
+export async function startListing(
+  ensemble: TestEnsemble,
+  id: number,
+  ids: readonly number[],
+  roles: Record<number, ServerRole> = {},
+): Promise<void> {
+  const { dataFolder, zooCfgPath } = ensemble.member(id);
+  const lines = ids.map((listed) => `${ensemble.serverLine(listed, roles[listed])}\n`);
+  const settings = formatZooCfg({ ...ensemble.config, dataDir: dataFolder });
+  await writeFile(zooCfgPath, settings + lines.join(""));
+  await ensemble.startServer(id);
+}
+
+/** Reconfigures through one of the servers `ids`, as soon as that is possible. */
+export async function reconfigure(
+  ensemble: TestEnsemble,
+  ids: readonly number[],
+  change: MembershipChange,
+): Promise<EnsembleConfig> {
+  const client = await ensemble.client(ids);
+  let config: EnsembleConfig | undefined;
+  const isDone = async (): Promise<boolean> => {
+    try {
+      config = await client.reconfigure(change);
+    } catch (error) {
+      if (!PASSING.has((error as { code?: string }).code ?? "")) throw error;
+    }
+    return config !== undefined;
+  };
+  await eventually("the reconfiguration is possible", isDone, ensemble.timeoutMs);
+  return config!;
+}
