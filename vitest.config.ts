@@ -35,7 +35,7 @@ const SECURITY = ["test/compat/security/*.test.ts"];
 
 const base = {
   // Polls wait for something to happen; they do not measure how soon.
-  expect: { poll: { timeout: 30_000 } },
+  expect: { poll: { timeout: 15_000 } },
   // A failure's first line is all that the sum of a CI run shows, so it must contain the values.
   chaiConfig: { truncateThreshold: 2000 },
   testTimeout: 5 * MINUTE_MS,

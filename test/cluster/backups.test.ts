@@ -5,7 +5,7 @@
  */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { EnsembleClient } from "../../src/client/index.ts";
-import { eventually } from "../integration/support/test-ensemble.ts";
+import { eventually } from "./support/eventually.ts";
 import { connect } from "../support/strict-client.ts";
 import { allowedBy, callsOf, isForBackups } from "./support/audit.ts";
 import { clusterTransport } from "./support/cluster-transport.ts";

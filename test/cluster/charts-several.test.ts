@@ -12,7 +12,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { dump, load } from "js-yaml";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { eventually } from "../integration/support/test-ensemble.ts";
+import { eventually } from "./support/eventually.ts";
 import { ENTRY_POINT } from "../support/entry-point.ts";
 import { removeDefinitions } from "./support/ensemble-on-cluster.ts";
 import { CLUSTER_HOME, apply, get, kubectl, must, run } from "./support/kubectl.ts";

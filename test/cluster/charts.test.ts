@@ -7,7 +7,7 @@ import { readFileSync } from "node:fs";
 import { loadAll } from "js-yaml";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { crdsAsYaml } from "../../src/main/crds-as-yaml.ts";
-import { eventually } from "../integration/support/test-ensemble.ts";
+import { eventually } from "./support/eventually.ts";
 import { apply, kubectl, must, run } from "./support/kubectl.ts";
 import type { Ran } from "./support/kubectl.ts";
 import { HAS_API } from "./support/which-cluster.ts";

@@ -4,8 +4,8 @@
  * first upgrade until the ensemble is uninstalled.
  */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { eventually } from "../integration/support/test-ensemble.ts";
-import { dumpTree, formatDump } from "../integration/support/tree-dump.ts";
+import { eventually } from "./support/eventually.ts";
+import { dumpTree, formatDump } from "../support/checks/tree-dump.ts";
 import { clusterTransport } from "./support/cluster-transport.ts";
 import {
   EnsembleOnCluster,

@@ -5,7 +5,7 @@
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { eventually } from "../integration/support/test-ensemble.ts";
+import { eventually } from "./support/eventually.ts";
 import { IS_NIGHTLY } from "../support/nightly.ts";
 import { allowedBy, callsOf, isForBackups } from "./support/audit.ts";
 import { withoutDns } from "./support/cluster-dns.ts";

@@ -14,7 +14,7 @@ import {
 } from "../../src/operator/desired/index.ts";
 import type { Owner } from "../../src/operator/desired/index.ts";
 import { parseEnsemble } from "../../src/operator/index.ts";
-import { eventually } from "../integration/support/test-ensemble.ts";
+import { eventually } from "./support/eventually.ts";
 import { EnsembleOnCluster } from "./support/ensemble-on-cluster.ts";
 import { apply, get, kubectl } from "./support/kubectl.ts";
 import { UnderLoad } from "./support/under-load.ts";

@@ -5,8 +5,8 @@
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { eventually } from "../integration/support/test-ensemble.ts";
-import { dumpTree, formatDump } from "../integration/support/tree-dump.ts";
+import { eventually } from "./support/eventually.ts";
+import { dumpTree, formatDump } from "../support/checks/tree-dump.ts";
 import { connect } from "../support/strict-client.ts";
 import {
   EnsembleOnCluster,

@@ -11,7 +11,7 @@ import { runCommand } from "../support/processes/run-command.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { expectServedPage } from "./console/support/served-page.ts";
 import { ANY_PORTS, CommandRun } from "./support/command-run.ts";
-import { eventually } from "./support/test-ensemble.ts";
+import { eventually } from "../support/eventually.ts";
 
 /** Starts a server that refuses everything. It records who asks. */
 async function startRefuser(): Promise<{ url: string; requests: string[] }> {

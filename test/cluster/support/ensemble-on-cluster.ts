@@ -3,7 +3,7 @@
  * until the operator reports it ready, and lets clients connect to it.
  */
 import type { ResourceType } from "../../../src/operator/kube/index.ts";
-import { eventually } from "../../integration/support/test-ensemble.ts";
+import { eventually } from "./eventually.ts";
 import { ENSEMBLE, openKubeClient } from "./kube-client.ts";
 import { apply, get, kubectl, run } from "./kubectl.ts";
 

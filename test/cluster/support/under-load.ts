@@ -2,7 +2,7 @@
  * Clients that write and read while a test does things to their ensemble. Records how long each
  * event took and how it affected writes, and checks in the end that no acknowledged write is lost.
  */
-import { dumpTree } from "../../integration/support/tree-dump.ts";
+import { dumpTree } from "../../support/checks/tree-dump.ts";
 import { Workload } from "../../integration/support/workload.ts";
 import { findViolations } from "../../integration/support/write-history.ts";
 import { clusterTransport } from "./cluster-transport.ts";

@@ -1,0 +1,12 @@
+/** Waits for a condition on the cluster. It looks seldom, because each look costs the API server. */
+import { eventually as poll } from "../../support/eventually.ts";
+
+const PAUSE_MS = 250;
+
+export function eventually(
+  what: string,
+  isTrue: () => boolean | Promise<boolean>,
+  timeoutMs = 15_000,
+): Promise<void> {
+  return poll(what, isTrue, timeoutMs, PAUSE_MS);
+}
