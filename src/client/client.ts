@@ -30,6 +30,7 @@ import type {
   RequestOptions,
   WatchOptions,
 } from "./client-options.ts";
+import { fixedSession } from "./client-options.ts";
 import {
   readAclAndStat,
   readChildrenAndStat,
@@ -90,6 +91,14 @@ export class EnsembleClient implements AsyncDisposable {
     if (options.followMembers !== false) {
       this.#caller.followMembers((readOptions) => this.getConfig(readOptions));
     }
+  }
+
+  /**
+   * Connects as the first version of the library did: the client stays with the given servers, and
+   * ends with its session. New programs call the function `connect`.
+   */
+  static connect(connectString: string, options: ClientOptions = {}): Promise<EnsembleClient> {
+    return connect(connectString, { ...fixedSession, ...options });
   }
 
   /**

@@ -22,7 +22,7 @@ export interface ConnectString {
 }
 
 /** The client port of a server that is given without a port. */
-const DEFAULT_CLIENT_PORT = 2181;
+export const DEFAULT_CLIENT_PORT = 2181;
 
 /** @throws ZkError `badArguments`, which names the part that is wrong. */
 export function parseConnectString(text: string): ConnectString {

@@ -20,6 +20,10 @@ export type {
 } from "./client-options.ts";
 export { formatServer, parseConnectString } from "./connect-string.ts";
 export type { ServerAddress } from "./connect-string.ts";
+/** @public The first version of the library offered it. */
+export { DEFAULT_CLIENT_PORT as defaultClientPort } from "./connect-string.ts";
+/** @public The first version of the library offered it. */
+export type { ConnectString } from "./connect-string.ts";
 export { EventStream } from "./event-stream.ts";
 export type { AclAndStat, ChildrenAndStat, ClientIdentity, DataAndStat } from "./replies.ts";
 export type { EnsembleConfig, MembershipChange } from "./reconfiguration.ts";
