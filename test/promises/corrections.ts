@@ -1,0 +1,5 @@
+/**
+ * Recorded results that were wrong. Correcting them breaks no promise. Each entry has the name of
+ * a fact as a failing test prints it, and says why the recorded result was wrong.
+ */
+export const CORRECTIONS: Readonly<Record<string, string>> = {};

@@ -1,0 +1,170 @@
+/**
+ * Command lines that are run in this order against a real server. Each is the words after
+ * `ensemble`. `$SERVER` is the server, `$NOBODY` a free port, `$DIR` a folder with `FILES`, and
+ * `$APACHE` the data folder of a ZooKeeper server.
+ */
+import { FIRST, SECOND } from "../support/recordings.ts";
+
+export interface CommandCase {
+  /** The first release that has the command. */
+  readonly since: string;
+  readonly line: string;
+  /**
+   * What counts besides the exit code: the text of standard output, the values of its JSON lines,
+   * only the types of their fields, or nothing.
+   */
+  readonly output: "text" | "values" | "types" | "none";
+  readonly input?: string;
+  /** Needs `isProcess`, because the parser of options reads the variables of its process. */
+  readonly env?: Readonly<Record<string, string>>;
+  /** Whether the command needs a process of its own. */
+  readonly isProcess?: boolean;
+}
+
+export const FILES: Readonly<Record<string, string>> = {
+  "good.cfg": "dataDir=$DIR/unused\nclientPort=$NOBODY_PORT\nadmin.enableServer=false\n",
+  "wrong.cfg": "dataDir=$DIR/unused\nclientPort=many\n",
+  "no-folder.cfg":
+    "dataDir=$DIR/good.cfg/below\nclientPort=$NOBODY_PORT\nadmin.enableServer=false\n",
+  "wrong.yaml": "apiVersion: ensemble.dev/v1\nkind: Ensemble\nspec:\n  replicas: many\n",
+  "value.txt": "from a file\n",
+  "log.1": "This is no transaction log, though its name says that it is one.\n",
+  "alice.auth": "digest:alice:secret\n",
+};
+
+type Case = Omit<CommandCase, "since">;
+
+const text = (line: string, more?: Partial<Case>): Case => ({ line, output: "text", ...more });
+const values = (line: string): Case => ({ line, output: "values" });
+const types = (line: string): Case => ({ line, output: "types" });
+const code = (line: string, more?: Partial<Case>): Case => ({ line, output: "none", ...more });
+const shell = (line: string): Case => text(`shell -s $SERVER ${line}`);
+const json = (line: string): Case => values(`shell -s $SERVER --json ${line}`);
+const script = (...lines: string[]): Case =>
+  text("shell -s $SERVER", { input: `${lines.join("\n")}\n` });
+
+const isProcess = true;
+const ALICE = "digest:alice:aYXlLOpEooaV1cRAvUL1fp9Qt7E=";
+const LOG = "$APACHE/version-2/log.100000001";
+const SNAPSHOT = "$APACHE/version-2/snapshot.200000010";
+const OLDER_SNAPSHOT = "$APACHE/version-2/snapshot.100000017";
+
+const first: Case[] = [
+  ...["--version", "-V", "version"].map((line) => text(line)),
+  ...["--help", "help shell", "inspect --help"].map((line) => code(line)),
+  ...["nonsense", "shell -s $SERVER --nonsense", "server", "inspect log", "recover"].map((line) =>
+    code(line),
+  ),
+
+  ...["create /a one", "create /a/b two", "create /a/b/c three", "create /a/d four"].map(shell),
+  ...["create -s /a/n- five", "create -c /box six", "create -t 3600000 /ttl seven"].map(shell),
+  ...["create /bare", "get /bare", "create -e /mine eight", "stat /mine"].map(shell),
+  ...["get /a", "get -s /a", "stat /a", "ls /a", "ls -s /a", "ls -R /a", "sync /a"].map(shell),
+  ...["set /a new", "set -s -v 1 /a newer", "set -v 7 /a wrong"].map(shell),
+  ...["create /a again", "get /none", "ls /none", "create /none/x y", "delete /a"].map(shell),
+  ...["delete -v 7 /a/d", "delete -v 0 /a/d", "deleteall /a/b", "deleteall /none"].map(shell),
+  ...["getAcl /a", `create /secret nine ${ALICE}:cdrwa`, "get /secret"].map(shell),
+  ...["setAcl /bare world:anyone:ra", "getAcl -s /bare", "set /bare x", "whoami"].map(shell),
+  ...["setAcl -v 7 /bare world:anyone:r", "setAcl /a nonsense", "config", "config -c"].map(shell),
+  ...["reconfig -remove 1", "nonsense", "get", "get -Z /a", "get a//b"].map(shell),
+  text("shell --server $SERVER/a --timeout 60000 ls /", { isProcess }),
+  text("shell -s $SERVER get /missing", { isProcess }),
+  code("shell -s $NOBODY -t 100 ls /"),
+  script("addauth digest alice:secret", "get /secret", "getAcl /secret", "whoami"),
+  script('create /quoted "two words"', "get /quoted", "set /quoted 'and more'", "get /quoted"),
+  script("create -e /session x", "get /session", "quit", "get /none"),
+  script("get /none", "get /a"),
+  script("# a comment", "", "get /a"),
+  script("get -w /a", "set /a watched", "sync /a"),
+
+  ...[`log ${LOG}`, `log --data ${LOG}`, `snapshot ${SNAPSHOT}`].map((w) => text(`inspect ${w}`)),
+  text(`inspect snapshot --summary ${SNAPSHOT}`),
+  text(`inspect compare -n 1 -b 1 ${OLDER_SNAPSHOT} ${SNAPSHOT}`),
+  text(`inspect summary ${SNAPSHOT} / 2`),
+  text("inspect verify $APACHE"),
+  types(`inspect log --json --data ${LOG}`),
+  types(`inspect snapshot --json --data ${SNAPSHOT}`),
+  ...["log $DIR/log.1", "log $DIR/log.2", "verify $DIR/none"].map((w) => code(`inspect ${w}`)),
+
+  code("server --check $DIR/good.cfg", { isProcess }),
+  code("server --check $DIR/wrong.cfg"),
+  code("server --check $DIR/none.cfg"),
+  code("server $DIR/wrong.cfg", { isProcess }),
+  code("server $DIR/no-folder.cfg", { isProcess }),
+  code("recover $DIR/good.cfg"),
+  code("up $DIR/wrong.yaml", { isProcess }),
+];
+
+const second: Case[] = [
+  types("version --json"),
+  text("shell get /a", { env: { ENSEMBLE_SERVER: "$SERVER" }, isProcess }),
+  text("shell -s $SERVER --auth-file $DIR/alice.auth get /secret"),
+  text("shell -s $SERVER --stop-on-error", { input: "get /none\nget /a\n" }),
+  text("shell -server $SERVER get /none", { isProcess }),
+  ...["create -p /t/u/v deep", "create --file $DIR/value.txt /t/f", "get -b /t/f"].map(shell),
+  ...["get -x /t/f", "get --file - /t/f", "set -b /t/u AAEC/w==", "tree /t"].map(shell),
+  ...["find /t --name v", "find /t --bytes >4", "getAllChildrenNumber /t"].map(shell),
+  ...["cp -r /t /t2", "diff /t /t2", "mv /t2/f /t2/g", "diff /t /t2"].map(shell),
+  ...["setquota -n 5 /t2", "listquota /t2", "delquota /t2", "deleteall --dry-run /t2"].map(shell),
+  ...["get /t/u/v", "get -s /t/u", "ls /t", "ls -R /t", "stat /t", "getAcl /t"].map(json),
+  ...["create /j x", "set -s /j y", "delete /j", "tree /t", "find /t", "whoami"].map(json),
+  ...["getAllChildrenNumber /t", "diff /t /t2", "deleteall /t2"].map(json),
+  ...["get /none", "create /t x", "get /secret"].map((w) => types(`shell -s $SERVER --json ${w}`)),
+  types("shell -s $SERVER --json config"),
+  script("cd /t", "pwd", "get u/v", "create -e e x", "getEphemerals /t"),
+
+  code("status -s $SERVER -t 60000"),
+  types("status -s $SERVER -t 60000 --json"),
+  types("status -s $NOBODY -t 100 --json"),
+  types("top -s $SERVER -t 60000 --once --json"),
+  types("doctor -s $SERVER -t 60000 --only voters --json"),
+  code("doctor -s $SERVER -t 60000 --only voters --strict"),
+  types("runbook --json EnsembleHasNoLeader"),
+  ...["runbook", "runbook nonsense", "completion bash", "completion nonsense"].map((w) => code(w)),
+  types(`inspect verify --json $APACHE`),
+  types(`inspect summary --json ${SNAPSHOT}`),
+  types(`inspect compare --json ${OLDER_SNAPSHOT} ${SNAPSHOT}`),
+  types("inspect keys --json $APACHE"),
+  text("inspect log $APACHE --path /first --type delete"),
+  types("blame --json $APACHE /first"),
+
+  values("export /t -s $SERVER"),
+  code("export /t -s $SERVER -o $DIR/t.jsonl"),
+  code("export /none -s $SERVER"),
+  values("import $DIR/t.jsonl -s $SERVER --to /imported --dry-run --json"),
+  values("import $DIR/t.jsonl -s $SERVER --to /imported --json"),
+  shell("get /imported/u/v"),
+  code("import $DIR/value.txt -s $SERVER"),
+  types("mirror start $SERVER/t $SERVER/mirrored --once --json"),
+  shell("get /mirrored/u/v"),
+  ...["status", "stop", "resume"].map((word) => types(`mirror ${word} $SERVER/mirrored --json`)),
+
+  types("backup keygen $DIR/backup.key --json"),
+  code("backup keygen $DIR/backup.key"),
+  types("backup create $DIR/archive -s $SERVER --json"),
+  ...["list", "verify", "drill"].map((word) => types(`backup ${word} $DIR/archive --json`)),
+  types("backup prune $DIR/archive --keep 7d --json"),
+  values("backup export $DIR/archive /t"),
+  types("restore $DIR/archive $DIR/restored --json"),
+  code("restore $DIR/archive $DIR/restored"),
+  code("backup verify $DIR/none"),
+
+  text("lock /lock -s $SERVER -- echo held", { isProcess }),
+  code("lock /lock -s $SERVER -- false"),
+  code("lock /lock -s $SERVER -- $DIR/none"),
+  code("lock /lock -s $SERVER -- $DIR/value.txt"),
+  code("lock /lock --nonsense", { isProcess }),
+  code("lock /lock -s $NOBODY -t 100 -- true"),
+  // A node with the name of Curator's locks stands for another holder.
+  ...["create /taken", "create -s /taken/_c_other-lock-"].map(shell),
+  code("lock /taken -s $SERVER --wait 0 -- true"),
+  code("elect /election -s $SERVER --status"),
+  code("elect /election -s $SERVER -- true"),
+  code("run-once /once -s $SERVER -- false"),
+  code("run-once /once -s $SERVER -- true"),
+];
+
+export const COMMAND_CASES: readonly CommandCase[] = [
+  ...first.map((one) => ({ ...one, since: FIRST })),
+  ...second.map((one) => ({ ...one, since: SECOND })),
+];

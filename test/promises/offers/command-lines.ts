@@ -1,0 +1,64 @@
+/** Runs the command cases, and observes their exit codes and standard output. */
+import { cpSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { findFreePorts } from "../../support/processes/ports.ts";
+import { parseLines, typesOf, valuesOf } from "../support/facts.ts";
+import type { Facts } from "../support/facts.ts";
+import { runProcess } from "../support/version.ts";
+import { COMMAND_CASES, FILES } from "./command-cases.ts";
+import type { CommandCase } from "./command-cases.ts";
+import type { Site } from "./site.ts";
+
+export async function observeCommandLines({ version, server, folder }: Site): Promise<Facts> {
+  const [freePort] = await findFreePorts(1);
+  const places = Object.entries({
+    $APACHE: join(folder, "apache"),
+    $DIR: folder,
+    $SERVER: server.address,
+    $NOBODY: "127.0.0.1:$NOBODY_PORT",
+  });
+  const fill = (text: string): string =>
+    text
+      .replaceAll(/\$[A-Z]+\b/gu, (word) => places.find(([name]) => name === word)?.[1] ?? word)
+      .replaceAll("$NOBODY_PORT", String(freePort));
+  const unfill = (text: string): string =>
+    places.reduce((rest, [name, value]) => rest.replaceAll(value, name), text);
+
+  const apache = join(import.meta.dirname, "../../fixtures/storage/apache-3.9.5");
+  cpSync(apache, fill("$APACHE"), { recursive: true });
+  for (const [name, text] of Object.entries(FILES)) writeFileSync(join(folder, name), fill(text));
+
+  const facts: Facts = {};
+  for (const one of COMMAND_CASES.filter(({ since }) => version.includes(since))) {
+    const args = one.line.split(" ").map(fill);
+    const env = Object.entries(one.env ?? {}).map(([name, value]) => [name, fill(value)] as const);
+    const options = { input: one.input, env: Object.fromEntries(env) };
+    const { exitCode, stdout } = await (one.isProcess === true
+      ? runProcess(version.entry, args, options)
+      : version.run(args, options));
+    let name = `'${one.line}'${one.input === undefined ? "" : ` with ${JSON.stringify(one.input)}`}`;
+    while (`${name}: exit code` in facts) name += " again";
+    facts[`${name}: exit code`] = exitCode;
+    describeOutput(one, `${name}: output`, unfill(stdout), facts);
+  }
+  return facts;
+}
+
+function describeOutput({ output, line }: CommandCase, name: string, text: string, facts: Facts) {
+  if (output === "values") valuesOf(name, parseLines(text), facts);
+  if (output === "types") typesOf(name, parseLines(text), facts);
+  // The files of ZooKeeper are the same in each run.
+  if (output === "text") facts[name] = line.includes("$APACHE") ? text : maskVarying(text);
+}
+
+/** Replaces what differs between runs by its form. */
+function maskVarying(text: string): string {
+  return text
+    .replaceAll(/^([cm]time = )(.*)$/gmu, (_, start: string, time: string) => {
+      const form = time.replace(/ \S+(?= \d{4}$)/u, " ZONE").replaceAll(/\d/gu, "9");
+      return start + form.replaceAll(/\b[A-Z][a-z]{2}\b/gu, "Xxx");
+    })
+    .replaceAll(/\b0x[\da-f]{2,}\b/gu, "0x…")
+    .replaceAll(/(?<=127\.0\.0\.1:)\d+:\d+/gu, "PORT:PORT")
+    .replaceAll(/^\d+\.\d+\.\d+$/gmu, "VERSION");
+}

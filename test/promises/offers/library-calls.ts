@@ -1,0 +1,198 @@
+/** A program that uses the library of a version, and observes the result of each call. */
+import type * as Library from "../../../src/index.ts";
+import { valuesOf } from "../support/facts.ts";
+import type { Facts } from "../support/facts.ts";
+import { SECOND } from "../support/recordings.ts";
+import { loadLibrary } from "../support/version.ts";
+import type { Site } from "./site.ts";
+
+interface Program {
+  readonly library: typeof Library;
+  readonly client: Library.EnsembleClient;
+  /** Observes the result of a call, or its error. */
+  readonly see: (name: string, call: () => unknown) => Promise<void>;
+}
+
+export async function observeLibraryCalls({ version, server }: Site): Promise<Facts> {
+  const library = await loadLibrary(version);
+  const facts: Facts = {};
+  const see: Program["see"] = async (name, call) => {
+    try {
+      valuesOf(name, await call(), facts);
+    } catch (error) {
+      const { name: kind, code, path } = error as Library.ZkError;
+      const isZkError = error instanceof library.ZkError;
+      valuesOf(`${name} throws`, { kind, code, isZkError, ...(path && { path }) }, facts);
+    }
+  };
+  const root = new library.EnsembleClient(server.address);
+  await root.create("/library");
+  await root.close();
+  const address = `${server.address}/library`;
+  const client = new library.EnsembleClient(address, { sessionTimeoutMs: 30_000 });
+  try {
+    await useNodes({ library, client, see });
+    await useAccess({ library, client, see });
+    if (version.includes(SECOND)) {
+      await useLaterCalls({ library, client, see });
+      await useRecipes({ library, client, see });
+      await see("connect", async () => (await library.connect(address)).close());
+    }
+    // The second release lacks this way to connect, so only the first one promises it.
+    if ("connect" in library.EnsembleClient) {
+      await see("EnsembleClient.connect", async () => {
+        const other = await library.EnsembleClient.connect(address, { sessionTimeoutMs: 20_000 });
+        const seen = [other.state, other.sessionTimeoutMs];
+        await other.close();
+        return seen;
+      });
+    }
+  } finally {
+    await see("close", () => client.close());
+  }
+  await see("state after close", () => client.state);
+  await see("getData after close", () => client.getData("/a"));
+  return facts;
+}
+
+async function useNodes({ client, see }: Program): Promise<void> {
+  await see("create", () => client.create("/a", "one"));
+  await see("state", () => [client.state, client.sessionTimeoutMs, client.serverIsReadOnly]);
+  await see("ids", () => ({ sessionId: client.sessionId, lastZxid: client.lastZxidSeen }));
+  await see("create twice", () => client.create("/a"));
+  await see("create without a parent", () => client.create("/none/a"));
+  await see("create with a wrong path", () => client.create("a"));
+  await see("createWithStat", () => client.createWithStat("/a/b", Uint8Array.of(0, 255)));
+  for (const mode of ["ephemeral", "persistentSequential", "container"] as const) {
+    await see(`create ${mode}`, () => client.create(`/a/${mode}`, null, { mode }));
+  }
+  const withTtl = { mode: "persistentWithTtl", ttlMs: 3_600_000 } as const;
+  await see("create with a TTL", () => client.create("/a/ttl", "", withTtl));
+  await see("getData", () => client.getData("/a/b"));
+  await see("getData of null", async () => (await client.getData("/a/ephemeral")).data);
+  await see("getData of no node", () => client.getData("/none"));
+  await see("exists", () => client.exists("/a"));
+  await see("exists of no node", () => client.exists("/none"));
+  await see("getChildren", async () => (await client.getChildren("/a")).children.toSorted());
+  await see("setData", () => client.setData("/a", "two", 0));
+  await see("setData with a wrong version", () => client.setData("/a", "three", 0));
+  await see("delete with children", () => client.delete("/a"));
+  await see("delete", () => client.delete("/a/b", 0));
+  await see("sync", () => client.sync("/a"));
+  await see("watch of getData", async () => {
+    const { promise, resolve } = Promise.withResolvers<Library.WatchEvent>();
+    await client.getData("/a", { watch: resolve });
+    await client.setData("/a", "three");
+    return promise;
+  });
+  await see("multi", () =>
+    client.multi([
+      { type: "check", path: "/a", version: 2 },
+      { type: "create", path: "/m", data: "x" },
+      { type: "setData", path: "/m", data: "y" },
+      { type: "delete", path: "/m" },
+    ]),
+  );
+  await see("multi that fails", () => client.multi([{ type: "delete", path: "/none" }]));
+  await see("aborted call", async () => {
+    const failure = client.getData("/a", { signal: AbortSignal.abort("the reason") });
+    return failure.catch((reason: unknown) => reason);
+  });
+  await see("getConfig", async () => Object.keys(await client.getConfig()).includes("text"));
+}
+
+async function useAccess({ library, client, see }: Program): Promise<void> {
+  const acl = [{ perms: library.Perms.all, id: { scheme: "auth", id: "" } }];
+  await see("create for nobody", () => client.create("/mine", "", { acl }));
+  await see("addAuth", () => client.addAuth("digest", "alice:secret"));
+  await see("whoAmI", () => client.whoAmI());
+  await see("create with an ACL", () => client.create("/mine", "", { acl }));
+  await see("getAcl", () => client.getAcl("/mine"));
+  const readOnly = [{ perms: library.Perms.read, id: { scheme: "world", id: "anyone" } }];
+  await see("setAcl", () => client.setAcl("/mine", readOnly, 0));
+  await see("setData without the right", () => client.setData("/mine", "x"));
+  await see("reconfigure that is refused", () => client.reconfigure({ remove: [1] }));
+}
+
+async function useLaterCalls({ client, see }: Program): Promise<void> {
+  await see("chroot", () => client.chroot);
+  await see("countDescendants", () => client.countDescendants("/a"));
+  await see("getEphemerals", () => client.getEphemerals());
+  await see("transaction", () => client.transaction().create("/t", "x").check("/t", 0).commit());
+  await see("addWatch", async () => {
+    const { promise, resolve } = Promise.withResolvers<Library.WatchEvent>();
+    await client.addWatch("/t", resolve, { recursive: true });
+    await client.create("/t/below");
+    return promise;
+  });
+  await see("removeWatches", () => client.removeWatches("/t"));
+}
+
+async function useRecipes({ library, client, see }: Program): Promise<void> {
+  /** Other libraries and other versions must understand the names of these nodes. */
+  const namesBelow = async (path: string): Promise<string[]> => {
+    const { children } = await client.getChildren(path);
+    return children.map((name) => name.replace(/[\da-f]{8}[-\da-f]{24,28}/u, "ID")).sort();
+  };
+  for (const layout of ["curator", "kazoo"] as const) {
+    const path = `/lock-${layout}`;
+    const lock = () => new library.Lock(client, path, { layout });
+    await see(`Lock of ${layout}`, () =>
+      lock().run(async () => [await lock().tryAcquire(), await namesBelow(path)]),
+    );
+  }
+  await see("ReadWriteLock", async () => {
+    const { read, write } = new library.ReadWriteLock(client, "/read-write");
+    return read.run(async () => [await write.tryAcquire(), await namesBelow("/read-write")]);
+  });
+  await see("MultiLock", () => new library.MultiLock(client, ["/x", "/y"]).run(async () => "ran"));
+  await see("Semaphore", () => {
+    const semaphore = new library.Semaphore(client, "/semaphore", 1);
+    return semaphore.run(async () => [
+      await semaphore.tryAcquire(),
+      await namesBelow("/semaphore"),
+    ]);
+  });
+  await see("Election", () => {
+    const election = new library.Election(client, "/election", { id: "me" });
+    return election.run(async () => [(await election.leader())?.id, await namesBelow("/election")]);
+  });
+  await see("Counter", async () => {
+    const counter = new library.Counter(client, "/counter");
+    return [await counter.add(5n), await counter.get(), (await client.getData("/counter")).data];
+  });
+  await see("Barrier", async () => {
+    const barrier = new library.Barrier(client, "/barrier");
+    await barrier.set();
+    const isSet = (await client.exists("/barrier")) !== null;
+    await barrier.remove();
+    await barrier.wait();
+    return isSet;
+  });
+  await see("Queue", async () => {
+    const queue = new library.Queue(client, "/queue");
+    await queue.put("job");
+    const names = await namesBelow("/queue");
+    const item = await queue.take();
+    await item.done();
+    return [names, item.data, await queue.size()];
+  });
+  await see("Group", async () => {
+    const group = new library.Group(client, "/group");
+    await group.register("me", "data");
+    return group.members();
+  });
+  await see("Services", async () => {
+    const services = new library.Services(client, "/services");
+    await services.register("web", { id: "one", address: "web-1", port: 80 });
+    return [await services.names(), await services.list("web")];
+  });
+  await see("TreeCache", async () => {
+    using cache = await library.TreeCache.open(client, "/t");
+    return [cache.size, cache.getChildren("/t"), cache.get("/t")];
+  });
+  await see("LiveConfig", async () => {
+    using config = await library.LiveConfig.open(client, "/t", (text) => `parsed ${text}`);
+    return config.value;
+  });
+}

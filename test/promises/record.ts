@@ -1,0 +1,64 @@
+/**
+ * Runs a released commit, and records what it offers and stores.
+ * Usage: node test/promises/record.ts COMMIT [NAME...], with names of offers or stores.
+ */
+import { cpSync, existsSync, readFileSync, statSync } from "node:fs";
+import { join } from "node:path";
+import { OFFERS, openSite } from "./offers/index.ts";
+import { STORES, openCopy } from "./stores/index.ts";
+import type { Store } from "./stores/store.ts";
+import { FORMAT_2, contentFile, offerFile, storeFolder, writeFacts } from "./support/recordings.ts";
+import { SCRATCH_PREFIX, scratchFolder } from "./support/scratch-folder.ts";
+import { git, unpack } from "./support/unpack.ts";
+
+const [commit, ...names] = process.argv.slice(2);
+const known = [...OFFERS, ...STORES].map(({ name }) => name);
+if (commit === undefined || names.some((name) => !known.includes(name))) {
+  console.error(`Usage: node test/promises/record.ts COMMIT [${known.join(" | ")}]...`);
+  process.exit(2);
+}
+const release = git("rev-parse", "--verify", `${commit}^{commit}`).slice(0, 7);
+const all = release === FORMAT_2 ? ["encrypted-folder"] : known;
+const wanted = names.length > 0 ? names : all;
+
+using unpacked = scratchFolder();
+const version = unpack(release, unpacked.path);
+// The program starts some hundred times, and need not be compiled each time.
+process.env["NODE_COMPILE_CACHE"] ??= join(unpacked.path, "compiled");
+await recordOffers();
+for (const store of STORES) {
+  if (wanted.includes(store.name) && version.includes(store.since)) await recordStore(store);
+}
+
+async function recordOffers(): Promise<void> {
+  const offers = OFFERS.filter(({ name }) => wanted.includes(name));
+  if (offers.length === 0) return;
+  await using site = await openSite(version);
+  for (const { name, observe } of offers) {
+    const facts = await observe(site);
+    writeFacts(offerFile(release, name), facts);
+    console.log(`${release} ${name}: ${Object.keys(facts).length} facts`);
+  }
+}
+
+async function recordStore(store: Store): Promise<void> {
+  const file = contentFile(release, store.name);
+  if (existsSync(file)) {
+    console.log(`${release} ${store.name}: recorded already`);
+    return;
+  }
+  using folder = scratchFolder();
+  const target = storeFolder(release, store.name);
+  for (const kept of await store.write(version, folder.path)) {
+    cpSync(join(folder.path, kept), join(target, kept), { recursive: true, filter: isPortable });
+  }
+  const facts = await openCopy(store, version, target);
+  writeFacts(file, facts);
+  console.log(`${release} ${store.name}: ${Object.keys(facts).length} facts`);
+}
+
+/** Log messages and files with the folder's own path stay out. Each start writes them again. */
+function isPortable(path: string): boolean {
+  if (statSync(path).isDirectory()) return true;
+  return !path.endsWith(".log") && !readFileSync(path).includes(SCRATCH_PREFIX);
+}

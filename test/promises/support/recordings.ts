@@ -1,0 +1,41 @@
+/** Reads and writes the recordings in `test/fixtures/releases/`. */
+import { existsSync, mkdirSync, readFileSync, readdirSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import type { Facts } from "./facts.ts";
+
+const RECORDINGS = join(import.meta.dirname, "../../fixtures/releases");
+
+/** The first release. Where it conflicts with the second one, the second one holds. */
+export const FIRST = "6fe87c7";
+export const SECOND = "daf11d0";
+/** The commit that introduced data format 2. Only its encrypted files count as released. */
+export const FORMAT_2 = "bac0f53";
+
+export const offerFile = (release: string, offer: string): string =>
+  join(RECORDINGS, release, "offered", `${offer}.json`);
+
+/** The folder with the files that the release wrote. */
+export const storeFolder = (release: string, store: string): string =>
+  join(RECORDINGS, release, "stored", store);
+
+/** The file with what the release itself found in that folder. */
+export const contentFile = (release: string, store: string): string =>
+  `${storeFolder(release, store)}.json`;
+
+/** Returns the releases that have a recording. */
+export function releasesWith(fileOf: (release: string) => string): string[] {
+  return readdirSync(RECORDINGS).filter((release) => existsSync(fileOf(release)));
+}
+
+export function readFacts(file: string): Facts {
+  return JSON.parse(readFileSync(file, "utf8")) as Facts;
+}
+
+/** Writes one fact in each line, so that differences are easy to read. */
+export function writeFacts(file: string, facts: Facts): void {
+  const lines = Object.entries(facts).map(
+    ([name, value]) => `${JSON.stringify(name)}: ${JSON.stringify(value)}`,
+  );
+  mkdirSync(dirname(file), { recursive: true });
+  writeFileSync(file, `{\n${lines.join(",\n")}\n}\n`);
+}

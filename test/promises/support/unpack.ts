@@ -1,0 +1,43 @@
+/** Unpacks a commit of this repository, so that its program can run. */
+import { execFileSync, spawnSync } from "node:child_process";
+import { readFileSync, symlinkSync } from "node:fs";
+import { join } from "node:path";
+import { runProcess } from "./version.ts";
+import type { Version } from "./version.ts";
+
+const CLONE = join(import.meta.dirname, "../../..");
+
+export function git(...args: string[]): string {
+  return execFileSync("git", args, { cwd: CLONE, encoding: "utf8" }).trim();
+}
+
+/** Unpacks the commit into the empty folder `root`. */
+export function unpack(commit: string, root: string): Version {
+  const archive = join(root, "release.tar");
+  git("archive", "--output", archive, commit);
+  execFileSync("tar", ["-xf", archive], { cwd: root });
+  const installed = lockedPackages(CLONE);
+  if ([...lockedPackages(root)].every((one) => installed.has(one))) {
+    symlinkSync(join(CLONE, "node_modules"), join(root, "node_modules"));
+  } else {
+    execFileSync("npm", ["ci", "--omit=dev", "--ignore-scripts"], { cwd: root, stdio: "inherit" });
+  }
+  const entry = join(root, "src/main/ensemble.ts");
+  return {
+    root,
+    entry,
+    isRelease: true,
+    includes: (other) =>
+      spawnSync("git", ["merge-base", "--is-ancestor", other, commit], { cwd: CLONE }).status === 0,
+    run: (args, options) => runProcess(entry, args, options),
+  };
+}
+
+/** Returns place and version of each package that the product needs. */
+function lockedPackages(root: string): Set<string> {
+  const { packages } = JSON.parse(readFileSync(join(root, "package-lock.json"), "utf8")) as {
+    packages: Record<string, { version?: string; dev?: boolean }>;
+  };
+  const needed = Object.entries(packages).filter(([place, { dev }]) => place !== "" && !dev);
+  return new Set(needed.map(([place, { version }]) => `${place}@${version}`));
+}
