@@ -21,7 +21,7 @@ export interface ConnectString {
   readonly chroot: string;
 }
 
-/** The client port of a server that is given without a port. */
+/** @public The client port of a server that is given without a port. */
 export const DEFAULT_CLIENT_PORT = 2181;
 
 /** @throws ZkError `badArguments`, which names the part that is wrong. */
