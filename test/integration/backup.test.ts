@@ -106,7 +106,9 @@ test("every moment under writes is restored as it was", async () => {
   await writer.start(client, "/pairs");
   const archiver = follow("archive", archive);
   await archiver.match(/^Archiving /mu);
-  await sleep(2500);
+  // More than a snapshot's worth of writes, however fast the machine is.
+  const goal = writer.history.length + 1500;
+  await eventually("enough is written", () => writer.history.length >= goal, 120_000);
   await writer.stop();
   const last = writer.history.at(-1)!;
   const store = new FolderStore(archive);

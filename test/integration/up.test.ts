@@ -153,7 +153,7 @@ describe("ensemble up", () => {
     expect(await runCommand(program, args, { cwd: folder, allowFailure: true })).toEqual({
       exitCode: 1,
       stdout: "",
-      stderr: expect.stringMatching(/^ensemble: Cannot write .*: permission denied\n$/u),
+      stderr: expect.stringMatching(/^ensemble: Cannot lock .*locked: permission denied\n$/u),
     });
   });
 });

@@ -45,13 +45,13 @@ for (let block = 0; block < blocks; block++) {
 }
 
 test("no watch is lost when connections break while sessions with ephemeral nodes expire", async () => {
-  const seeds = Array.from({ length: 20 }, (_, index) => index + 1);
+  const seeds = Array.from({ length: IS_NIGHTLY ? 20 : 4 }, (_, index) => index + 1);
   const results = await Promise.all(
     [1, 3].map((voters) => runSeeds({ seeds, override: { ...expiringOwners, voters } })),
   );
   expect(results.flat().flatMap(({ failure }) => failure?.message ?? [])).toEqual([]);
   const expired = results.flat().reduce((sum, result) => sum + result.expired, 0);
-  expect(expired).toBeGreaterThan(500);
+  expect(expired).toBeGreaterThan(seeds.length * 25);
 });
 
 test("the same seed repeats a run exactly, and another seed gives a different run", async () => {
