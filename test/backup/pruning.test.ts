@@ -107,7 +107,7 @@ describe("prune()", () => {
       }
     }
     expect(removedCount).toBeGreaterThan(50);
-  }, 60_000);
+  });
 
   test("keeps the first base of each day, week and month that the policy names", async () => {
     const history = new ArchivedHistory();

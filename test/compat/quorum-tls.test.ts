@@ -37,35 +37,31 @@ await describeWithPeers("TLS between servers", [installApacheZooKeeper], () => {
     ["accepts plain", "TLS only", "ensemble"],
     ["TLS only", "accepts plain", "apache"],
     ["TLS 1.2 only", "TLS 1.2 only", "ensemble"],
-  ] as const)(
-    "ZooKeeper: %s, Ensemble: %s, leader: %s",
-    { timeout: 180_000 },
-    async (theirs, ours, leader) => {
-      const stores = new MountedSecret({ own, trusted: [authority] }).lines();
-      const group = await layOutSteady(2, { initLimit: 60, syncLimit: 60 });
-      onTestFinished(() => group.dispose());
-      for (const [kind, mode] of [
-        ["apache", theirs],
-        ["ensemble", ours],
-      ] as const) {
-        const id = kind === leader ? 2 : 1;
-        appendFileSync(group.member(id).zooCfgPath, stores + MODES[mode]);
-        await group.startServer(id, { program: kind });
-      }
-      await group.whenServing();
-      expect(await group.whenLed()).toBe(2);
-      const config = loadServerConfig(group.member(leader === "ensemble" ? 2 : 1).zooCfgPath);
-      const warnings = theirs === "plain" ? [expect.stringContaining("not ready for TLS")] : [];
-      await expect
-        .poll(() => checkSurroundings(config, systemClock), { timeout: 60_000 })
-        .toEqual(warnings);
-      const writer = await connectTo(group, 1);
-      await writer.create("/large", Buffer.alloc(300_000, 1));
-      // A new session follows the write, which a sync at a ZooKeeper leader may miss.
-      const reader = await connectTo(group, 2);
-      expect((await reader.exists("/large"))?.dataLength).toBe(300_000);
-      await Promise.all([writer.close(), reader.close()]);
-      expect(complaintsOf(group, ["ensemble"])).toEqual([]);
-    },
-  );
+  ] as const)("ZooKeeper: %s, Ensemble: %s, leader: %s", async (theirs, ours, leader) => {
+    const stores = new MountedSecret({ own, trusted: [authority] }).lines();
+    const group = await layOutSteady(2, { initLimit: 60, syncLimit: 60 });
+    onTestFinished(() => group.dispose());
+    for (const [kind, mode] of [
+      ["apache", theirs],
+      ["ensemble", ours],
+    ] as const) {
+      const id = kind === leader ? 2 : 1;
+      appendFileSync(group.member(id).zooCfgPath, stores + MODES[mode]);
+      await group.startServer(id, { program: kind });
+    }
+    await group.whenServing();
+    expect(await group.whenLed()).toBe(2);
+    const config = loadServerConfig(group.member(leader === "ensemble" ? 2 : 1).zooCfgPath);
+    const warnings = theirs === "plain" ? [expect.stringContaining("not ready for TLS")] : [];
+    await expect
+      .poll(() => checkSurroundings(config, systemClock), { timeout: 60_000 })
+      .toEqual(warnings);
+    const writer = await connectTo(group, 1);
+    await writer.create("/large", Buffer.alloc(300_000, 1));
+    // A new session follows the write, which a sync at a ZooKeeper leader may miss.
+    const reader = await connectTo(group, 2);
+    expect((await reader.exists("/large"))?.dataLength).toBe(300_000);
+    await Promise.all([writer.close(), reader.close()]);
+    expect(complaintsOf(group, ["ensemble"])).toEqual([]);
+  });
 });

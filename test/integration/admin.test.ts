@@ -204,7 +204,7 @@ describe("A server with an admin server", () => {
     expect(warning).toMatchObject({ level: "warn", port: taken });
   });
 
-  test("reports why it is not ready while it looks for a leader", { timeout: 60_000 }, async () => {
+  test("reports why it is not ready while it looks for a leader", async () => {
     const ensemble = await TestEnsemble.start(3);
     onTestFinished(() => ensemble.dispose());
     const [port] = (await findFreePorts(1)) as [number];

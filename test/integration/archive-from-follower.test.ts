@@ -15,7 +15,7 @@ import { CommandRun } from "./support/command-run.ts";
 
 const VOTERS = [1, 2, 3];
 
-test("an archive can be fed by a follower", { timeout: 120_000 }, async () => {
+test("an archive can be fed by a follower", async () => {
   const [observerMasterPort = 0] = await findFreePorts(1);
   const group = await layOutSteady(
     3,

@@ -8,7 +8,7 @@ import { linesOf } from "../cli/support/run-commands.ts";
 import { MountedSecret } from "../support/mounted-secret.ts";
 import { TlsMember, authority, whenServing } from "./support/tls-member.ts";
 
-test("an archiver needs TLS and the name of a guest", { timeout: 120_000 }, async () => {
+test("an archiver needs TLS and the name of a guest", async () => {
   const own = authority.issue({ subject: { CN: "archiver" } });
   const members = await TlsMember.layOut(2);
   for (const member of members) await member.startWithTls("ensemble.joiners=true");

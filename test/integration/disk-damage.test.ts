@@ -15,7 +15,6 @@ import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 import { eventually } from "../support/eventually.ts";
 
 const WRITES = 60;
-const TEST_TIMEOUT_MS = 120_000;
 
 async function start(count: number): Promise<TestEnsemble> {
   const ensemble = await TestEnsemble.start(count, { preAllocSize: 64 });
@@ -85,7 +84,7 @@ async function metric(ensemble: TestEnsemble, id: number, name: string): Promise
 }
 
 describe("A damaged history", () => {
-  test("is moved aside and replaced with the leader's", { timeout: TEST_TIMEOUT_MS }, async () => {
+  test("is moved aside and replaced with the leader's", async () => {
     const ensemble = await start(3);
     const before = await write(ensemble, "/before");
     const [hurt] = await ensemble.followers();
@@ -111,32 +110,26 @@ describe("A damaged history", () => {
     await expectEqualTrees(ensemble);
   });
 
-  test(
-    "keeps its server from voting until it is replaced",
-    { timeout: TEST_TIMEOUT_MS },
-    async () => {
-      const ensemble = await start(3);
-      const [hurt, away] = await ensemble.followers();
-      const leader = await ensemble.whenLed();
-      await ensemble.kill(away!);
-      // Acknowledged by the leader and by the follower whose history will be damaged.
-      const paths = await write(ensemble, "/acknowledged", [leader]);
-      await ensemble.kill([hurt!, leader]);
-      damageLog(ensemble, hurt!);
-      await ensemble.startServer(hurt!);
-      await ensemble.startServer(away!);
-      const isMovedAside = (): boolean =>
-        ensemble
-          .log(hurt!)
-          .some(({ message }) => message.startsWith("Damaged history moved aside"));
-      await eventually("the damage is found", isMovedAside);
-      await expect(ensemble.whenLed([hurt!, away!], 4_000)).rejects.toThrow("leads");
-      await ensemble.startServer(leader);
-      await ensemble.whenServing();
-      for (const id of ensemble.ids) await expectAll(ensemble, id, paths);
-      await expectEqualTrees(ensemble);
-    },
-  );
+  test("keeps its server from voting until it is replaced", async () => {
+    const ensemble = await start(3);
+    const [hurt, away] = await ensemble.followers();
+    const leader = await ensemble.whenLed();
+    await ensemble.kill(away!);
+    // Acknowledged by the leader and by the follower whose history will be damaged.
+    const paths = await write(ensemble, "/acknowledged", [leader]);
+    await ensemble.kill([hurt!, leader]);
+    damageLog(ensemble, hurt!);
+    await ensemble.startServer(hurt!);
+    await ensemble.startServer(away!);
+    const isMovedAside = (): boolean =>
+      ensemble.log(hurt!).some(({ message }) => message.startsWith("Damaged history moved aside"));
+    await eventually("the damage is found", isMovedAside);
+    await expect(ensemble.whenLed([hurt!, away!], 4_000)).rejects.toThrow("leads");
+    await ensemble.startServer(leader);
+    await ensemble.whenServing();
+    for (const id of ensemble.ids) await expectAll(ensemble, id, paths);
+    await expectEqualTrees(ensemble);
+  });
 
   test("makes a standalone server refuse to start, with instructions", async () => {
     const ensemble = await start(1);
@@ -156,7 +149,6 @@ describe("A damaged history", () => {
 describeWithDiskFaults("A disk whose syncs fail", () => {
   test.each(["leader", "follower"] as const)(
     "stops the %s, and no acknowledged write is lost",
-    { timeout: TEST_TIMEOUT_MS },
     async (who) => {
       const { ensemble, hurt, others, faults } = await startWithFaults(who);
       const before = await write(ensemble, "/before", others);
@@ -178,40 +170,32 @@ describeWithDiskFaults("A disk whose syncs fail", () => {
 });
 
 describeWithDiskFaults("A disk whose syncs do not end", () => {
-  test(
-    "makes a leader give up the leadership, and the others keep serving",
-    { timeout: TEST_TIMEOUT_MS },
-    async () => {
-      const { ensemble, hurt, others, faults } = await startWithFaults("leader");
-      const before = await write(ensemble, "/before");
-      faults.begin("hang", "/log.");
-      const during = write(ensemble, "/during", others).catch(() => []);
-      const isOver = (): boolean =>
-        ensemble.log(hurt).some(({ reason }) => String(reason).startsWith("The disk is stalled"));
-      await eventually("the leader leaves the lead", isOver);
-      await ensemble.whenLed(others);
-      const after = await write(ensemble, "/after", others);
-      faults.end();
-      await ensemble.whenServing();
-      await expectAll(ensemble, hurt, [...before, ...(await during), ...after]);
-      await expectEqualTrees(ensemble);
-    },
-  );
+  test("makes a leader give up the leadership, and the others keep serving", async () => {
+    const { ensemble, hurt, others, faults } = await startWithFaults("leader");
+    const before = await write(ensemble, "/before");
+    faults.begin("hang", "/log.");
+    const during = write(ensemble, "/during", others).catch(() => []);
+    const isOver = (): boolean =>
+      ensemble.log(hurt).some(({ reason }) => String(reason).startsWith("The disk is stalled"));
+    await eventually("the leader leaves the lead", isOver);
+    await ensemble.whenLed(others);
+    const after = await write(ensemble, "/after", others);
+    faults.end();
+    await ensemble.whenServing();
+    await expectAll(ensemble, hurt, [...before, ...(await during), ...after]);
+    await expectEqualTrees(ensemble);
+  });
 
-  test(
-    "is reported in a follower's metrics until the syncs end",
-    { timeout: TEST_TIMEOUT_MS },
-    async () => {
-      const { ensemble, hurt, others, faults } = await startWithFaults("follower");
-      faults.begin("hang", "/log.");
-      const paths = await write(ensemble, "/hung", others);
-      const isStalled = async (): Promise<boolean> =>
-        (await metric(ensemble, hurt, "ensemble_disk_stalled")) === 1;
-      await eventually("the stall is reported", isStalled);
-      faults.end();
-      await eventually("the disk goes on", async () => !(await isStalled()));
-      await ensemble.whenServing();
-      await expectAll(ensemble, hurt, paths);
-    },
-  );
+  test("is reported in a follower's metrics until the syncs end", async () => {
+    const { ensemble, hurt, others, faults } = await startWithFaults("follower");
+    faults.begin("hang", "/log.");
+    const paths = await write(ensemble, "/hung", others);
+    const isStalled = async (): Promise<boolean> =>
+      (await metric(ensemble, hurt, "ensemble_disk_stalled")) === 1;
+    await eventually("the stall is reported", isStalled);
+    faults.end();
+    await eventually("the disk goes on", async () => !(await isStalled()));
+    await ensemble.whenServing();
+    await expectAll(ensemble, hurt, paths);
+  });
 });

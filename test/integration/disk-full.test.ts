@@ -172,7 +172,6 @@ describeWithSmallDisks("A server on a full disk", () => {
 describeWithSmallDisks("A quorum of which one disk is full", () => {
   test.each(["leader", "follower"])(
     "keeps acknowledging writes when it is the %s's disk",
-    { timeout: 90_000 },
     async (who) => {
       const disk = smallDisk(8 * MiB);
       const members = await layOut(3);

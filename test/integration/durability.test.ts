@@ -13,8 +13,6 @@ import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 import { findViolations } from "./support/write-history.ts";
 import { Workload } from "./support/workload.ts";
 
-const TEST_TIMEOUT_MS = 90_000;
-
 /** Checks the writers' histories against all trees, and expects no errors in the logs. */
 async function finish(load: Workload, ensemble: TestEnsemble): Promise<void> {
   const history = await load.finish();
@@ -38,42 +36,34 @@ describe("An ensemble of three under load", () => {
 
   afterAll(() => ensemble.dispose());
 
-  test(
-    "keeps all acknowledged writes while one server after the other is killed",
-    { timeout: TEST_TIMEOUT_MS },
-    async () => {
-      const random = seededRandom(20_261_121);
-      const load = await Workload.start(ensemble.connectString(), "/kills");
-      for (let round = 0; round < 5; round++) {
-        await sleep(randomInt(random, 300, 900));
-        const leader = await ensemble.whenLed();
-        const victim = round % 2 === 0 ? leader : randomInt(random, 1, 4);
-        await ensemble.kill(victim);
-        await sleep(500);
-        await ensemble.startServer(victim);
-        // Every third round does not wait: the next server may die before this one is back, which
-        // leaves no quorum for a while.
-        if (round % 3 !== 2) await ensemble.whenServing([victim]);
-      }
-      await ensemble.whenServing();
-      await load.progress(20);
-      await finish(load, ensemble);
-    },
-  );
+  test("keeps all acknowledged writes while one server after the other is killed", async () => {
+    const random = seededRandom(20_261_121);
+    const load = await Workload.start(ensemble.connectString(), "/kills");
+    for (let round = 0; round < 5; round++) {
+      await sleep(randomInt(random, 300, 900));
+      const leader = await ensemble.whenLed();
+      const victim = round % 2 === 0 ? leader : randomInt(random, 1, 4);
+      await ensemble.kill(victim);
+      await sleep(500);
+      await ensemble.startServer(victim);
+      // Every third round does not wait: the next server may die before this one is back, which
+      // leaves no quorum for a while.
+      if (round % 3 !== 2) await ensemble.whenServing([victim]);
+    }
+    await ensemble.whenServing();
+    await load.progress(20);
+    await finish(load, ensemble);
+  });
 
-  test(
-    "keeps all acknowledged writes when all servers are killed at once",
-    { timeout: TEST_TIMEOUT_MS },
-    async () => {
-      const load = await Workload.start(ensemble.connectString(), "/blackout");
-      await load.progress(60);
-      await ensemble.kill(ensemble.ids);
-      for (const id of ensemble.ids) await ensemble.startServer(id);
-      await ensemble.whenServing();
-      await load.progress(20);
-      await finish(load, ensemble);
-    },
-  );
+  test("keeps all acknowledged writes when all servers are killed at once", async () => {
+    const load = await Workload.start(ensemble.connectString(), "/blackout");
+    await load.progress(60);
+    await ensemble.kill(ensemble.ids);
+    for (const id of ensemble.ids) await ensemble.startServer(id);
+    await ensemble.whenServing();
+    await load.progress(20);
+    await finish(load, ensemble);
+  });
 
   test("does not acknowledge a write that only the leader has logged", async () => {
     const leader = await ensemble.whenLed();

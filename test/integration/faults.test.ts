@@ -8,22 +8,17 @@ import { fileURLToPath } from "node:url";
 import { describe, expect, onTestFinished, test } from "vitest";
 
 const program = fileURLToPath(new URL("./faults/main.ts", import.meta.url));
-const TEST_TIMEOUT_MS = 300_000;
 
 describe("Servers under kills, freezes, partitions, full disks and changes of members", () => {
   test.each([
     ["three", "--servers 3 --seed 11 --minutes 0.8"],
     ["five", "--servers 5 --seed 12 --minutes 0.8"],
     ["three on loopback", "--loopback --seed 13 --minutes 0.3"],
-  ])(
-    "keep their guarantees to clients: %s",
-    { timeout: TEST_TIMEOUT_MS },
-    async (_who, options) => {
-      const { code, output } = await run(options.split(" "));
-      console.log(output);
-      expect(code, output).toBe(0);
-    },
-  );
+  ])("keep their guarantees to clients: %s", async (_who, options) => {
+    const { code, output } = await run(options.split(" "));
+    console.log(output);
+    expect(code, output).toBe(0);
+  });
 });
 
 async function run(options: readonly string[]): Promise<{ code: number; output: string }> {

@@ -11,7 +11,6 @@ import { eventually } from "../support/eventually.ts";
 import { Workload } from "./support/workload.ts";
 import { findViolations } from "./support/write-history.ts";
 
-const TEST_TIMEOUT_MS = 120_000;
 const ROUNDS = 20;
 
 /** Ends the load, checks its history against all trees, and expects no errors in the logs. */
@@ -49,71 +48,63 @@ describe("The leadership of three servers", () => {
     return { ...data, status: answer.statusCode } as Record<string, unknown>;
   }
 
-  test(
-    "moves under load to a requested server, or to any other one",
-    { timeout: TEST_TIMEOUT_MS },
-    async () => {
-      const load = await Workload.start(ensemble.connectString(), "/moving");
-      for (let round = 0; round < 6; round++) {
-        await load.progress(20);
-        const leader = await ensemble.whenLed();
-        const [target = 0] = ensemble.ids.filter((id) => id !== leader);
-        const isNamed = round % 2 === 0;
-        const answer = await transfer(leader, isNamed ? `?target=${target}` : "");
-        expect(answer).toMatchObject({ status: 200, error: null, previous_leader_id: leader });
-        if (isNamed) expect(answer["leader_id"]).toBe(target);
-        await ensemble.whenServing();
-        expect(await ensemble.whenLed()).toBe(answer["leader_id"]);
-      }
+  test("moves under load to a requested server, or to any other one", async () => {
+    const load = await Workload.start(ensemble.connectString(), "/moving");
+    for (let round = 0; round < 6; round++) {
       await load.progress(20);
-      await finish(load, ensemble);
-    },
-  );
+      const leader = await ensemble.whenLed();
+      const [target = 0] = ensemble.ids.filter((id) => id !== leader);
+      const isNamed = round % 2 === 0;
+      const answer = await transfer(leader, isNamed ? `?target=${target}` : "");
+      expect(answer).toMatchObject({ status: 200, error: null, previous_leader_id: leader });
+      if (isNamed) expect(answer["leader_id"]).toBe(target);
+      await ensemble.whenServing();
+      expect(await ensemble.whenLed()).toBe(answer["leader_id"]);
+    }
+    await load.progress(20);
+    await finish(load, ensemble);
+  });
 
-  test(
-    `lets writes pause for less than 200 ms at the median of ${ROUNDS} changes`,
-    { timeout: TEST_TIMEOUT_MS },
-    async () => {
-      const clients = await Promise.all(
-        ensemble.ids.map((id) => connect(ensemble.connectString([id]))),
-      );
-      await clients[0]?.create("/paused");
-      const pauses: number[] = [];
-      let isOver = false;
-      let longest = 0;
-      let lost = 0;
-      const writers = clients.map(async (client) => {
-        let lastMs = performance.now();
-        while (!isOver) {
-          await client.setData("/paused", "x").catch(() => (lost += 1));
-          const nowMs = performance.now();
-          longest = Math.max(longest, nowMs - lastMs);
-          lastMs = nowMs;
-        }
-      });
-      for (let round = 0; round < ROUNDS; round++) {
-        await ensemble.whenServing();
-        const leader = await ensemble.whenLed();
-        longest = 0;
-        expect(await transfer(leader)).toMatchObject({ status: 200 });
-        await ensemble.whenServing();
-        const settledMs = performance.now() + 300;
-        await eventually("a moment passes", () => performance.now() > settledMs);
-        pauses.push(longest);
+  test(`lets writes pause for less than 200 ms at the median of ${ROUNDS} changes`, async () => {
+    const clients = await Promise.all(
+      ensemble.ids.map((id) => connect(ensemble.connectString([id]))),
+    );
+    await clients[0]?.create("/paused");
+    const pauses: number[] = [];
+    let isOver = false;
+    let longest = 0;
+    let lost = 0;
+    const writers = clients.map(async (client) => {
+      let lastMs = performance.now();
+      while (!isOver) {
+        await client.setData("/paused", "x").catch(() => (lost += 1));
+        const nowMs = performance.now();
+        longest = Math.max(longest, nowMs - lastMs);
+        lastMs = nowMs;
       }
-      isOver = true;
-      await Promise.all(writers);
-      for (const client of clients) await client.close();
-      const sorted = pauses.map(Math.round).sort((a, b) => a - b);
-      console.log(`Longest pauses of writes, in ms: ${sorted.join(" ")}; ${lost} writes failed`);
-      expect(sorted[ROUNDS / 2]).toBeLessThan(200);
-      // A learner that was too slow to hold its clients' requests had to close their connections.
-      const slow = ensemble.ids.flatMap((id) =>
-        ensemble.log(id).filter(({ message }) => message.startsWith("Learner is too slow")),
-      );
-      expect(lost).toBeLessThanOrEqual(slow.length);
-    },
-  );
+    });
+    for (let round = 0; round < ROUNDS; round++) {
+      await ensemble.whenServing();
+      const leader = await ensemble.whenLed();
+      longest = 0;
+      expect(await transfer(leader)).toMatchObject({ status: 200 });
+      await ensemble.whenServing();
+      const settledMs = performance.now() + 300;
+      await eventually("a moment passes", () => performance.now() > settledMs);
+      pauses.push(longest);
+    }
+    isOver = true;
+    await Promise.all(writers);
+    for (const client of clients) await client.close();
+    const sorted = pauses.map(Math.round).sort((a, b) => a - b);
+    console.log(`Longest pauses of writes, in ms: ${sorted.join(" ")}; ${lost} writes failed`);
+    expect(sorted[ROUNDS / 2]).toBeLessThan(200);
+    // A learner that was too slow to hold its clients' requests had to close their connections.
+    const slow = ensemble.ids.flatMap((id) =>
+      ensemble.log(id).filter(({ message }) => message.startsWith("Learner is too slow")),
+    );
+    expect(lost).toBeLessThanOrEqual(slow.length);
+  });
 
   test("stays with the leader when the target cannot take over, and the answer has the reason", async () => {
     await ensemble.whenServing();
@@ -151,46 +142,38 @@ describe("The leadership of three servers", () => {
     await ensemble.whenServing();
   });
 
-  test(
-    "survives a kill of the target during the hand-over",
-    { timeout: TEST_TIMEOUT_MS },
-    async () => {
-      const load = await Workload.start(ensemble.connectString(), "/dying");
-      await load.progress(10);
-      const leader = await ensemble.whenLed();
-      const [target = 0] = await ensemble.followers();
-      const answer = transfer(leader, `?target=${target}`);
-      await ensemble.kill(target);
-      expect([200, 409, 503]).toContain((await answer)["status"]);
-      await load.progress(10);
-      await ensemble.startServer(target);
-      await ensemble.whenServing();
-      await finish(load, ensemble);
-    },
-  );
+  test("survives a kill of the target during the hand-over", async () => {
+    const load = await Workload.start(ensemble.connectString(), "/dying");
+    await load.progress(10);
+    const leader = await ensemble.whenLed();
+    const [target = 0] = await ensemble.followers();
+    const answer = transfer(leader, `?target=${target}`);
+    await ensemble.kill(target);
+    expect([200, 409, 503]).toContain((await answer)["status"]);
+    await load.progress(10);
+    await ensemble.startServer(target);
+    await ensemble.whenServing();
+    await finish(load, ensemble);
+  });
 
-  test(
-    "is handed over by a leader that is asked to stop",
-    { timeout: TEST_TIMEOUT_MS },
-    async () => {
-      const load = await Workload.start(ensemble.connectString(), "/stopping");
-      await load.progress(10);
-      const leader = await ensemble.whenLed();
-      const others = await ensemble.followers();
-      const clients = await Promise.all(others.map((id) => connect(ensemble.connectString([id]))));
-      const stopped = ensemble.process(leader).stop();
-      await stopped;
-      expect(others).toContain(await ensemble.whenLed(others));
-      const messages = ensemble.log(leader).map(({ message }) => message);
-      expect(messages).toContain("The leadership was handed over");
-      for (const client of clients) {
-        expect(client.state).toBe("connected");
-        await client.close();
-      }
-      await load.progress(10);
-      await ensemble.startServer(leader);
-      await ensemble.whenServing();
-      await finish(load, ensemble);
-    },
-  );
+  test("is handed over by a leader that is asked to stop", async () => {
+    const load = await Workload.start(ensemble.connectString(), "/stopping");
+    await load.progress(10);
+    const leader = await ensemble.whenLed();
+    const others = await ensemble.followers();
+    const clients = await Promise.all(others.map((id) => connect(ensemble.connectString([id]))));
+    const stopped = ensemble.process(leader).stop();
+    await stopped;
+    expect(others).toContain(await ensemble.whenLed(others));
+    const messages = ensemble.log(leader).map(({ message }) => message);
+    expect(messages).toContain("The leadership was handed over");
+    for (const client of clients) {
+      expect(client.state).toBe("connected");
+      await client.close();
+    }
+    await load.progress(10);
+    await ensemble.startServer(leader);
+    await ensemble.whenServing();
+    await finish(load, ensemble);
+  });
 });

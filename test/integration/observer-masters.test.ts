@@ -69,26 +69,22 @@ describe("Observers of three voters", () => {
     expect(await observersOf(await group.whenLed())).toBe(0);
   });
 
-  test(
-    "serve clients whose sessions move among all servers",
-    { timeout: TEST_TIMEOUT_MS },
-    async () => {
-      const [follower = 0] = await followers();
-      const leader = await group.whenLed();
-      for (const [from, to] of [
-        [4, 5],
-        [5, 4],
-        [4, follower],
-        [follower, 4],
-        [5, leader],
-        [leader, 5],
-      ] as const) {
-        await moveSession(group, from, to);
-      }
-    },
-  );
+  test("serve clients whose sessions move among all servers", async () => {
+    const [follower = 0] = await followers();
+    const leader = await group.whenLed();
+    for (const [from, to] of [
+      [4, 5],
+      [5, 4],
+      [4, follower],
+      [follower, 4],
+      [5, leader],
+      [leader, 5],
+    ] as const) {
+      await moveSession(group, from, to);
+    }
+  });
 
-  test("show all earlier writes after a sync", { timeout: TEST_TIMEOUT_MS }, async () => {
+  test("show all earlier writes after a sync", async () => {
     const writer = await connectTo(group, await group.whenLed());
     const readers = await Promise.all(OBSERVERS.map((id) => connectTo(group, id)));
     await writer.create("/counter", "0");
@@ -102,23 +98,19 @@ describe("Observers of three voters", () => {
     await Promise.all([writer, ...readers].map((client) => client.close()));
   });
 
-  test(
-    "keep idle sessions alive for longer than their timeout",
-    { timeout: TEST_TIMEOUT_MS },
-    async () => {
-      const options = { sessionTimeoutMs: 3000 };
-      const clients = await Promise.all(
-        OBSERVERS.map((id) => connect(group.connectString(id), options)),
-      );
-      for (const client of clients)
-        await client.create(`/idle-${client.sessionId}`, "", { mode: "ephemeral" });
-      await sleep(5000);
-      for (const client of clients) {
-        expect(await client.exists(`/idle-${client.sessionId}`)).not.toBeNull();
-        await client.close();
-      }
-    },
-  );
+  test("keep idle sessions alive for longer than their timeout", async () => {
+    const options = { sessionTimeoutMs: 3000 };
+    const clients = await Promise.all(
+      OBSERVERS.map((id) => connect(group.connectString(id), options)),
+    );
+    for (const client of clients)
+      await client.create(`/idle-${client.sessionId}`, "", { mode: "ephemeral" });
+    await sleep(5000);
+    for (const client of clients) {
+      expect(await client.exists(`/idle-${client.sessionId}`)).not.toBeNull();
+      await client.close();
+    }
+  });
 
   /** Runs `hurt` under load. The observers' clients must lose neither writes nor sessions. */
   async function liveThrough(root: string, hurt: () => Promise<void>): Promise<void> {
@@ -145,44 +137,32 @@ describe("Observers of three voters", () => {
     }
   }
 
-  test(
-    "move to another follower when theirs is killed, and lose no writes or sessions",
-    { timeout: TEST_TIMEOUT_MS },
-    async () => {
-      for (let round = 0; round < 3; round++) {
-        const master = await busyFollower();
-        await liveThrough(`/killed-${round}`, async () => {
-          await group.kill([master]);
-          await group.whenServing(OBSERVERS);
-          await untilWithFollowers();
-        });
-        await group.start("ensemble", [master]);
-        await expectSameTrees(group, group.ids);
-      }
-    },
-  );
-
-  test(
-    "lose no writes or sessions when the leader is killed",
-    { timeout: TEST_TIMEOUT_MS },
-    async () => {
-      const leader = await group.whenLed();
-      await liveThrough("/leaderless", () => group.kill([leader]));
-      await group.start("ensemble", [leader]);
+  test("move to another follower when theirs is killed, and lose no writes or sessions", async () => {
+    for (let round = 0; round < 3; round++) {
+      const master = await busyFollower();
+      await liveThrough(`/killed-${round}`, async () => {
+        await group.kill([master]);
+        await group.whenServing(OBSERVERS);
+        await untilWithFollowers();
+      });
+      await group.start("ensemble", [master]);
       await expectSameTrees(group, group.ids);
-    },
-  );
+    }
+  });
 
-  test(
-    "lose no writes or sessions when the leader hands over",
-    { timeout: TEST_TIMEOUT_MS },
-    async () => {
-      const leader = await group.whenLed();
-      await liveThrough("/handed-over", () => group.stop([leader]));
-      await group.start("ensemble", [leader]);
-      await expectSameTrees(group, group.ids);
-    },
-  );
+  test("lose no writes or sessions when the leader is killed", async () => {
+    const leader = await group.whenLed();
+    await liveThrough("/leaderless", () => group.kill([leader]));
+    await group.start("ensemble", [leader]);
+    await expectSameTrees(group, group.ids);
+  });
+
+  test("lose no writes or sessions when the leader hands over", async () => {
+    const leader = await group.whenLed();
+    await liveThrough("/handed-over", () => group.stop([leader]));
+    await group.start("ensemble", [leader]);
+    await expectSameTrees(group, group.ids);
+  });
 
   test("have caused no error in any server's log", async () => {
     expect(complaintsOf(group)).toEqual([]);

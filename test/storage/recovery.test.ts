@@ -123,7 +123,7 @@ describe("recover() after a crash", () => {
       const again = await recoverFrom(folder);
       expect(again.target.zxids).toEqual(range(1n, lastZxid + 2n));
     }
-  }, 60_000);
+  });
 
   test("finds a prefix of a padded log, however much of its end was not written (ClickHouse#112101)", async () => {
     const folder = memoryFolder();

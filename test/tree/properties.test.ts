@@ -118,7 +118,7 @@ function send(rig: LeaderRig, { type, body, sessionId: id }: Request): void {
   rig.propose(type, body, { sessionId: id });
 }
 
-describe("random requests", { timeout: 60_000 }, () => {
+describe("random requests", () => {
   test("give the tree the predicted digest, however many requests are pending", () => {
     fc.assert(
       fc.property(requests, fc.nat(20), (all, windowMax) => {

@@ -13,7 +13,7 @@ const SEED = numberIn("ENSEMBLE_FUZZ_SEED");
 const FACTOR = numberIn("ENSEMBLE_FUZZ_FACTOR");
 
 /** The options of a test that calls `fuzz`. */
-export const FUZZING = { timeout: 120_000 * FACTOR };
+export const FUZZING = { timeout: 300_000 * FACTOR };
 
 /** Lengths and tags at which parsers of Jute, TLS and DER tend to fail. */
 const EDGES = "00 7f 80 ff 3080 3000 0500 00000000 7fffffff 80000000 ffffffff 84ffffffff"

@@ -115,7 +115,7 @@ test("a cache never goes back while leaders are killed, and then equals the tree
   cache.close();
   await watching;
   expect(newest.size).toBe(names.length);
-}, 60_000);
+});
 
 test("a live configuration keeps the last valid value, and reports the bad one", async () => {
   const parse = (text: string): number => {

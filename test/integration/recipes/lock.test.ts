@@ -58,7 +58,7 @@ test("one client at a time holds a lock while leaders are killed, and tokens gro
     const left = await clients[0]!.exists("/locks/leaders");
     return (left?.numChildren ?? 0) === 0;
   });
-}, 60_000);
+});
 
 test("a contender that gives up leaves nothing behind", async () => {
   const [holder, other] = clients as [EnsembleClient, EnsembleClient];

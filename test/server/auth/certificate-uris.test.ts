@@ -39,7 +39,7 @@ test("no odd name in 1000 certificates passes for another URI", () => {
     found += expected.length;
   }
   expect(found).toBeGreaterThan(300);
-}, 60_000);
+});
 
 const entry = (scheme: string, id: string) => ({ perms: 31, id: { scheme, id } });
 const [subject, uri, jwt] = [entry("x509", "O=All"), entry("uri", "a:b"), entry("jwt", "web")];

@@ -108,4 +108,4 @@ test("3000 damaged tokens prove nothing, and no verdict quotes them", async () =
     "it has expired",
     "the issuer does not list its key",
   ]);
-}, 60_000);
+});
