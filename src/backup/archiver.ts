@@ -66,11 +66,16 @@ class FailedBaseError extends Error {
   }
 }
 
-/** Writes one base. @throws BackupError */
+/**
+ * Writes one base.
+ * @param waitMs how long to try again while no member lets the archiver follow.
+ * @throws BackupError
+ */
 export async function createBase(
   options: ArchiverOptions,
+  waitMs = 0,
 ): Promise<{ readonly ensemble: string; readonly manifest: Manifest }> {
-  const { link, name } = await connect(options);
+  const { link, name } = await connectWithin(options, waitMs);
   try {
     const ensemble = await currentFolder(options.store, name);
     link.follow({ store: options.store, ensemble, lastZxid: null });
@@ -182,6 +187,20 @@ async function flushUntilEnd(
     if (reason === undefined) onEvent({ kind: "archived", zxid, timeMs, atMs });
   }
   throw reason;
+}
+
+/** Connects to the leader. Tries again for `waitMs` while no member lets the archiver follow. */
+async function connectWithin(options: ArchiverOptions, waitMs: number): ReturnType<typeof connect> {
+  const untilMs = options.clock.monotonicMs() + waitMs;
+  for (;;) {
+    try {
+      return await connect(options);
+    } catch (error) {
+      const isRefused = error instanceof BackupError && error.code === "refused";
+      if (!isRefused || options.clock.monotonicMs() >= untilMs) throw error;
+    }
+    await sleep(RETRY_MS);
+  }
 }
 
 /** Connects to the leader. @throws BackupError when no member lets the archiver follow. */

@@ -60,6 +60,7 @@ function registerFollowing(backup: Command, deps: CommandDeps): void {
       .option(...QUORUM_TLS_OPTION);
   const create = following("create", "write a base: all data of one moment")
     .option("--report <file>", "write what was archived into this file, as JSON")
+    .option("--wait <duration>", "try again for so long while no server lets it follow", "0s")
     .action(async (archive: string, flags: CreateFlags) => {
       const { runCreate } = await import("./backup/run-archive.ts");
       await runCreate(archive, flags, deps);

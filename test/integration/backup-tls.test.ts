@@ -1,6 +1,7 @@
 /** An archiver that follows an ensemble with TLS between its servers. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { expect, test } from "vitest";
 import { FolderStore, listEnsembles } from "../../src/backup/index.ts";
 import { registerBackup } from "../../src/cli/backup.ts";
@@ -21,7 +22,12 @@ test("an archiver needs TLS and the name of a guest", async () => {
   await expect(create("--quorum-tls", file)).rejects.toThrow("a file with ssl.quorum.* lines");
   writeFileSync(file, secret.lines());
   await expect(create("--quorum-tls", file)).rejects.toThrow("No server lets an archiver follow");
+  await expect(create("--quorum-tls", file, "--wait", "1s")).rejects.toThrow("No server lets");
+  await expect(create("--wait", "soon")).rejects.toThrow("--wait is 'soon': expected a duration");
+  // With --wait, a refusal that passes costs no backup.
+  const waiting = create("--quorum-tls", file, "--wait", "2m");
+  await sleep(1500);
   for (const member of members) member.set("ensemble.ssl.quorum.guests=archiver");
-  await create("--quorum-tls", file);
+  await waiting;
   expect(await listEnsembles(new FolderStore(archive))).toHaveLength(1);
 });

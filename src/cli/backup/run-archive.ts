@@ -21,7 +21,7 @@ import type {
   UpkeepOptions,
 } from "../../backup/index.ts";
 import { readAccess } from "../access/read-access.ts";
-import { readCount } from "../option-values.ts";
+import { readCount, readDuration } from "../option-values.ts";
 import type { CommandDeps } from "../output/command-deps.ts";
 import { formatJsonLine } from "../output/json-line.ts";
 import { Output } from "../output/output.ts";
@@ -45,6 +45,7 @@ interface FollowFlags extends StoreKeys, OutputFlags {
 
 export interface CreateFlags extends FollowFlags {
   readonly report?: string;
+  readonly wait: string;
 }
 
 export interface ArchiveFlags extends FollowFlags, RetentionFlags {
@@ -69,9 +70,10 @@ export async function runCreate(
   deps: CommandDeps,
 ): Promise<void> {
   const output = new Output(flags, deps);
+  const waitMs = readDuration("--wait", flags.wait);
   const options = await readOptions(archive, flags, deps, output);
   const { ensemble, manifest } = await watchStore(options.store, output, (store) =>
-    createBase({ ...options, store }),
+    createBase({ ...options, store }, waitMs),
   );
   const { exactFrom: zxid, timeMs, nodeCount } = manifest;
   const base = { ensemble, ...momentOf({ zxid, timeMs }), nodeCount };

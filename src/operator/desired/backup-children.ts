@@ -16,6 +16,8 @@ import {
 } from "./backup-pods.ts";
 import { archiverTlsArgs, dialsTls } from "./tls.ts";
 
+const BACKUP_WAIT_SECONDS_MAX = 60;
+
 /** An object for backups that owns others. */
 export interface BackupOwner<Spec> {
   readonly kind: string;
@@ -83,6 +85,7 @@ export function buildBackupJob(
   { ensemble, store, image }: BackupContext,
 ): object {
   const instance = `${owner.name}-backup`;
+  const { deadlineSeconds } = owner.spec;
   const args = (location: string): string[] => [
     ...["backup", "create", location, "--server", clientAddress(ensemble)],
     ...archiverTlsArgs(ensemble),
@@ -90,6 +93,9 @@ export function buildBackupJob(
     ...["--report", "/dev/termination-log"],
     // Another id than that of the archiver, which may run at the same time.
     ...["--id", "901"],
+    // A NetworkPolicy admits a new pod only after a moment. The reason of a lasting refusal
+    // must be known before the deadline.
+    ...["--wait", `${Math.min(BACKUP_WAIT_SECONDS_MAX, Math.floor(deadlineSeconds / 2))}s`],
     ...recipientArgs(store.spec),
   ];
   const pod = { ensemble, image, instance, store, args, hasTls: dialsTls(ensemble) };
@@ -99,7 +105,7 @@ export function buildBackupJob(
     metadata: metadataOf(owner, instance),
     spec: {
       backoffLimit: 0,
-      activeDeadlineSeconds: owner.spec.deadlineSeconds,
+      activeDeadlineSeconds: deadlineSeconds,
       template: buildBackupPod({ ...pod, restartPolicy: "Never", isServing: false }),
     },
   };
