@@ -62,7 +62,7 @@ export function testHealthyEnsemble(ensemble: EnsembleOnCluster): void {
   test("status, doctor and top reach all members", async () => {
     const [status, doctor, top] = await Promise.all([
       plugin(ensemble, "status"),
-      plugin(ensemble, "doctor --only voters"),
+      plugin(ensemble, "doctor --only voters --verbose"),
       plugin(ensemble, "top --once"),
     ]);
     expect(status).toMatchObject({ code: 0, stderr: "" });
