@@ -75,8 +75,6 @@ cancel() {
   # shellcheck disable=SC2086
   kill "${lanes[@]}" $pids 2>/dev/null
   for pid in $pids; do timeout 70 tail --pid="$pid" -f /dev/null; done
-  # The cluster's processes have sessions of their own, so the signal has not reached them.
-  if compgen -G "$reports/cluster*" >/dev/null; then test/cluster/kubernetes/down.sh; fi
   give_up "The run was cancelled"
 }
 

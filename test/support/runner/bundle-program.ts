@@ -10,10 +10,11 @@ import { build } from "rolldown";
 import { buildPage } from "../../../.ci/build-page.ts";
 import { packageOptions } from "../../../.ci/bundle-options.ts";
 
-/** Vitest calls this function for each suite before its tests, and the result after them. */
-export async function setup(): Promise<(() => void) | undefined> {
-  if (process.env["ENSEMBLE_TEST_PROGRAM"] !== undefined) return undefined;
+/** Vitest calls this function for each suite before its tests. */
+export async function setup(): Promise<void> {
+  if (process.env["ENSEMBLE_TEST_PROGRAM"] !== undefined) return;
   const root = mkdtempSync(join(tmpdir(), "ensemble-program-"));
+  process.once("exit", () => rmSync(root, { recursive: true, force: true, maxRetries: 3 }));
   for (const name of ["package.json", "node_modules", "manifests"]) {
     symlinkSync(resolve(name), join(root, name));
   }
@@ -23,5 +24,4 @@ export async function setup(): Promise<(() => void) | undefined> {
   process.env["ENSEMBLE_TEST_PROGRAM"] = join(root, "dist/main/ensemble.js");
   // Saves each start the compilation of the bundle and of its packages.
   process.env["NODE_COMPILE_CACHE"] = join(root, "compiled");
-  return () => rmSync(root, { recursive: true, force: true, maxRetries: 3 });
 }
