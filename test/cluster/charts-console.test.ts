@@ -11,7 +11,6 @@ import { ENTRY_POINT } from "../support/entry-point.ts";
 import { addUser, runAs, startPlugin, tokenOf } from "./support/console-users.ts";
 import { removeDefinitions } from "./support/ensemble-on-cluster.ts";
 import { apply, get, kubectl, must, run } from "./support/kubectl.ts";
-import { HAS_API } from "./support/which-cluster.ts";
 
 const HOME = "console-home";
 const [SHOP, BANK, UNCOVERED] = ["console-shop", "console-bank", "console-uncovered"] as const;
@@ -33,7 +32,7 @@ function setStatus(what: string, status: object): Promise<string> {
   return must("kubectl", [...line.split(" "), JSON.stringify({ status })]);
 }
 
-describe.skipIf(!HAS_API)("The chart's console", () => {
+describe("The chart's console", () => {
   let site: ConsoleProcess;
   const tokens = { none: "", look: "", read: "", edit: "", builtIn: "", everywhere: "" };
   const as = (token: string, key = `${SHOP}/zk`): ConsoleAddress => {

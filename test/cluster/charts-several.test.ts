@@ -16,7 +16,6 @@ import { eventually } from "./support/eventually.ts";
 import { ENTRY_POINT } from "../support/entry-point.ts";
 import { removeDefinitions } from "./support/ensemble-on-cluster.ts";
 import { CLUSTER_HOME, apply, get, kubectl, must, run } from "./support/kubectl.ts";
-import { HAS_API } from "./support/which-cluster.ts";
 
 const OPERATORS = "several-operators";
 const ACCOUNT = "team-b-ensemble-operator";
@@ -41,7 +40,7 @@ async function startOperator(folder: string): Promise<ChildProcess> {
   });
 }
 
-describe.skipIf(!HAS_API)("Several operators", () => {
+describe("Several operators", () => {
   const folder = mkdtempSync(join(tmpdir(), "ensemble-several-"));
   let operator: ChildProcess | undefined;
 

@@ -10,7 +10,6 @@ import { crdsAsYaml } from "../../src/main/crds-as-yaml.ts";
 import { eventually } from "./support/eventually.ts";
 import { apply, kubectl, must, run } from "./support/kubectl.ts";
 import type { Ran } from "./support/kubectl.ts";
-import { HAS_API } from "./support/which-cluster.ts";
 
 interface Rendered {
   readonly kind: string;
@@ -43,7 +42,7 @@ async function render(chart: string, ...options: readonly string[]): Promise<Ren
   );
 }
 
-describe.skipIf(!HAS_API)("The charts", () => {
+describe("The charts", () => {
   test.each(["ensemble-operator", "ensemble"])("helm lint accepts %s", async (chart) => {
     const { code, stdout } = await run("helm", ["lint", "--strict", `charts/${chart}`]);
     expect(stdout).not.toMatch(/WARNING|ERROR/u);

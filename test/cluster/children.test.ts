@@ -12,7 +12,6 @@ import {
   parseEnsemble,
 } from "../../src/operator/index.ts";
 import { apply, kubectl, must } from "./support/kubectl.ts";
-import { HAS_API } from "./support/which-cluster.ts";
 
 const NAMESPACE = "children-test";
 
@@ -75,7 +74,7 @@ function childrenOf(spec: object): Child[] {
   return children.filter((child) => child !== null);
 }
 
-describe.skipIf(!HAS_API)("The children of an ensemble", () => {
+describe("The children of an ensemble", () => {
   beforeAll(async () => {
     const labels = { "pod-security.kubernetes.io/enforce": "restricted" };
     await apply({ apiVersion: "v1", kind: "Namespace", metadata: { name: NAMESPACE, labels } });

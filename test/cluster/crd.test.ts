@@ -9,7 +9,6 @@ import { defaultSpec } from "../../src/operator/index.ts";
 import type { Manifest } from "../../src/operator/kube/index.ts";
 import { ENSEMBLE, openKubeClient } from "./support/kube-client.ts";
 import { apply, get, kubectl, run } from "./support/kubectl.ts";
-import { HAS_API } from "./support/which-cluster.ts";
 
 const NAMESPACE = "crd-test";
 
@@ -22,7 +21,7 @@ function freshName(): string {
   return `e-${randomUUID().slice(0, 8)}`;
 }
 
-describe.skipIf(!HAS_API)("The Ensemble CRD", () => {
+describe("The Ensemble CRD", () => {
   beforeAll(async () => {
     await kubectl("apply --server-side -f crds");
     await kubectl("wait --for=condition=Established --timeout=30s crd/ensembles.ensemble.dev");

@@ -20,7 +20,6 @@ const SPAWNING: SpawnOptions = {
 
 /** Vitest calls this function before the tests. */
 export async function setup(): Promise<void> {
-  if (WHICH_CLUSTER === "none") return;
   // The claim ends with this process.
   if ((await claim(CLUSTER_HOME)) === null) {
     throw new Error(
