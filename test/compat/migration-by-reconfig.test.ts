@@ -74,7 +74,7 @@ await describeWithPeers(
     test("no client has lost a write, its session, a lock or a watch", async () => {
       expect(await resident.finish()).toMatchObject(untouched);
       const history = await load.finish();
-      expect(findViolations(history, await dumpTree(group.connectString(NEXT[0]!)))).toEqual([]);
+      expect(findViolations(history, await dumpTree(group.connectString(NEXT[0])))).toEqual([]);
       await expectSameTrees(group, NEXT);
       expect(complaintsOf(group, ["ensemble"])).toEqual([]);
     });

@@ -89,7 +89,7 @@ describe("A damaged history", () => {
     const before = await write(ensemble, "/before");
     const [hurt] = await ensemble.followers();
     await expect.poll(() => hasLogged(ensemble.member(hurt!), before.at(-1)!)).toBe(true);
-    await ensemble.kill(hurt!);
+    await ensemble.kill(hurt);
     const file = damageLog(ensemble, hurt!);
     await ensemble.startServer(hurt!);
     await ensemble.whenServing([hurt!]);
@@ -114,7 +114,7 @@ describe("A damaged history", () => {
     const ensemble = await start(3);
     const [hurt, away] = await ensemble.followers();
     const leader = await ensemble.whenLed();
-    await ensemble.kill(away!);
+    await ensemble.kill(away);
     // Acknowledged by the leader and by the follower whose history will be damaged.
     const paths = await write(ensemble, "/acknowledged", [leader]);
     await ensemble.kill([hurt!, leader]);

@@ -64,7 +64,7 @@ describe("A server that comes back", () => {
 
   test("gets the few transactions that it lacks", async () => {
     const [away] = await ensemble.followers();
-    await ensemble.kill(away!);
+    await ensemble.kill(away);
     await write(
       COMMIT_LOG_COUNT / 2,
       ensemble.ids.filter((id) => id !== away),
@@ -77,7 +77,7 @@ describe("A server that comes back", () => {
 
   test("gets a snapshot when it lacks more than the leader keeps in memory", async () => {
     const [away] = await ensemble.followers();
-    await ensemble.kill(away!);
+    await ensemble.kill(away);
     await write(
       3 * COMMIT_LOG_COUNT,
       ensemble.ids.filter((id) => id !== away),
@@ -91,7 +91,7 @@ describe("A server that comes back", () => {
     await ensemble.whenServing();
     expect(methods(away!).at(-1)).toBe("snap");
     await expectEqualTrees();
-    await ensemble.kill(away!);
+    await ensemble.kill(away);
     await ensemble.startServer(away!);
     await ensemble.whenServing();
     await expectEqualTrees();

@@ -277,7 +277,7 @@ test(
     expect(findViolations(history, tree)).toEqual([]);
     await ensemble.kill(left);
     await ensemble.startServer(last!);
-    await ensemble.whenServing(last!);
+    await ensemble.whenServing(last);
     const again = await dumpTree(ensemble.connectString(left));
     expect(formatDump(again)).toEqual(formatDump(tree));
   },
