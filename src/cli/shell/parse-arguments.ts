@@ -121,7 +121,8 @@ function meetFurtherWords(
   }
   const isVersion =
     command.olderWord === "version" && further.length === 1 && /^-?\d+$/u.test(first);
-  const hint = isVersion ? "-v sets a version" : "data with spaces needs quotes";
+  const spaced = command.words?.includes("[data]") === true ? "data" : "a word";
+  const hint = isVersion ? "-v sets a version" : `${spaced} with spaces needs quotes`;
   if (command.isStrict === true) throw refusal(hint);
   const notice = `'${further.join(" ")}' is ignored: ${hint}`;
   if (isVersion && context.isZkCli) context.remark(notice);

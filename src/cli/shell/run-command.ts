@@ -10,7 +10,7 @@ import { parseArguments } from "./parse-arguments.ts";
 import type { ShellContext, ShellSetting } from "./shell-context.ts";
 import { createOutput } from "./shell-output.ts";
 import type { ShellOutput } from "./shell-output.ts";
-import { splitLine, splitTypedLine } from "./split-line.ts";
+import { findOpenQuote, splitLine, splitTypedLine } from "./split-line.ts";
 
 /** One run of the shell. */
 export interface Shell extends ShellSetting {
@@ -22,17 +22,21 @@ export interface Shell extends ShellSetting {
 /** An error that the user can act on. Any other error is a bug in Ensemble. */
 type Failure = Error & { readonly code: unknown; readonly exitCode?: unknown };
 
+/** The words of a command, or a line that was typed or read from a script. */
+type Given = readonly string[] | string;
+
 /**
  * Runs a command and returns its exit code. A single command that sets a watch waits for the event.
  *
  * @throws CommandError, ZkError; with `--json` it has printed the error as a result.
  */
-export async function runCommand(shell: Shell, words: readonly string[]): Promise<number> {
+export async function runCommand(shell: Shell, given: Given): Promise<number> {
+  const words = wordsOf(shell, given);
   const ownWords = words.includes("--") ? words.slice(0, words.indexOf("--")) : words;
   const json = shell.flags.json === true || ownWords.includes("--json");
   const output = createOutput(shell, { ...shell.flags, json });
   try {
-    return await carryOut(shell, output, words);
+    return await carryOut(shell, output, given);
   } catch (caught) {
     const error = await explain(shell, caught);
     showFailure(output, error, shell.isZkCli);
@@ -42,9 +46,19 @@ export async function runCommand(shell: Shell, words: readonly string[]): Promis
   }
 }
 
-/** Returns the words of a line that was typed or read from a script. */
-export function wordsOf({ isScript }: Shell, line: string): string[] {
-  return isScript ? splitLine(line) : splitTypedLine(line);
+function wordsOf({ isScript }: Shell, given: Given): readonly string[] {
+  if (typeof given !== "string") return given;
+  return isScript ? splitLine(given) : splitTypedLine(given);
+}
+
+/** Refuses a quote that is not closed. zkCli drops it, which does no harm before a single word. */
+function checkQuotes(line: string, { isScript, tolerate }: ShellContext): void {
+  const rest = findOpenQuote(line, !isScript);
+  if (rest === null) return;
+  const quote = `the quote ${rest.charAt(0)} is not closed`;
+  const mistake = new CommandError("usage", `Cannot read the line: ${quote}`);
+  if (/\s/u.test(rest)) throw mistake;
+  tolerate(mistake, `A quote is ignored: ${quote}`);
 }
 
 export function isFailure(error: unknown): error is Failure {
@@ -74,11 +88,8 @@ async function explain({ session }: Shell, error: unknown): Promise<unknown> {
   return session.state === "connected" ? nameMissingParent(session.client, error) : error;
 }
 
-async function carryOut(
-  shell: Shell,
-  output: ShellOutput,
-  [name = "", ...words]: readonly string[],
-): Promise<number> {
+async function carryOut(shell: Shell, output: ShellOutput, given: Given): Promise<number> {
+  const [name = "", ...words] = wordsOf(shell, given);
   let exitCode: number = ExitCode.ok;
   const events: Promise<WatchEvent>[] = [];
   const awaitedWatch = (): Watcher => {
@@ -97,7 +108,7 @@ async function carryOut(
     },
     newWatch: shell.isSingle ? awaitedWatch : () => output.printEvent,
     runLine: async (line) => {
-      exitCode = await carryOut(shell, output, wordsOf(shell, line));
+      exitCode = await carryOut(shell, output, line);
     },
     tolerate: (mistake, notice) => {
       if (!shell.isScript || !shell.isZkCli) throw mistake;
@@ -105,6 +116,7 @@ async function carryOut(
     },
   };
   // Checks the command before connecting, so that a typing mistake is reported at once.
+  if (typeof given === "string") checkQuotes(given, context);
   const command = findCommand(name);
   const args = parseArguments(command, words, context);
   if (command.isLocal !== true) await shell.prepare?.();

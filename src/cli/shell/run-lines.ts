@@ -5,7 +5,7 @@
  * Lines that begin with `#` are comments.
  */
 import { CommandError, ExitCode } from "../output/command-error.ts";
-import { exitCodeOf, isFailure, runCommand, wordsOf } from "./run-command.ts";
+import { exitCodeOf, isFailure, runCommand } from "./run-command.ts";
 import type { Shell } from "./run-command.ts";
 import { createOutput } from "./shell-output.ts";
 
@@ -37,7 +37,7 @@ export async function runLines(
     // The history includes comments and blank lines, because `redo` counts them, as in zkCli.
     if (next.value !== "") session.history.push(next.value);
     if (/^\s*(?:#|$)/u.test(next.value)) continue;
-    const code = await runCommand(shell, wordsOf(shell, next.value)).catch((error: unknown) => {
+    const code = await runCommand(shell, next.value).catch((error: unknown) => {
       if (!isFailure(error)) throw error;
       remark(error.message);
       return exitCodeOf(error, shell.isZkCli);

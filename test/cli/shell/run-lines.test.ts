@@ -209,6 +209,9 @@ describe("runLines()", () => {
     "set /a hello world",
     "set /a port 8080",
     "delete /a 7",
+    'set /a "abc',
+    "deleteall '/a",
+    'set /a "',
     "create /a x world:anyone:rx",
     "setAcl /a world:anyone:r,nonsense",
   ])("<%s> fails, and sends nothing", (line) => expectRefused(line));
@@ -218,6 +221,7 @@ describe("runLines()", () => {
     String.raw`set /a hello\ world`,
     String.raw`set /a port\ 8080`,
     "set /a key='a b'",
+    'set /a "hello world',
   ])("<%s> stores no damaged value, with or without -server", async (line) => {
     await expectRefused(line);
     await expectRefused(line, true);
@@ -233,6 +237,11 @@ describe("runLines()", () => {
     const shell = await bench({ isScript: true, isZkCli: true });
     expect(await run(shell, line, statBytes())).toHaveLength(1);
     expect(shell.told).toEqual([notice]);
+  });
+
+  test("after -server, an open quote before the last word is ignored with a notice", async () => {
+    const { shell, end } = await runScript(['printwatches "on'], { isZkCli: true });
+    expect([end, shell.told]).toEqual([0, ['A quote is ignored: the quote " is not closed']]);
   });
 
   test("after -server, a script ends with 1 if its last command failed, as in zkCli", async () => {
