@@ -5,6 +5,7 @@
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Clock } from "../base/index.ts";
+import { ZkError } from "../client/index.ts";
 import type { PeerAddress } from "../wire/index.ts";
 import { ArchiveLink } from "./archive-link.ts";
 import { beginNext, currentFolder, lastArchived, openArchive } from "./archive.ts";
@@ -196,8 +197,11 @@ async function connectWithin(options: ArchiverOptions, waitMs: number): ReturnTy
     try {
       return await connect(options);
     } catch (error) {
-      const isRefused = error instanceof BackupError && error.code === "refused";
-      if (!isRefused || options.clock.monotonicMs() >= untilMs) throw error;
+      // During an election, servers accept no session either.
+      const mayPass =
+        (error instanceof BackupError && error.code === "refused") ||
+        (error instanceof ZkError && error.code === "connectionLoss");
+      if (!mayPass || options.clock.monotonicMs() >= untilMs) throw error;
     }
     await sleep(RETRY_MS);
   }

@@ -1,7 +1,8 @@
 /** The worst troubles with backups elsewhere, each as a statement that holds for real servers. */
 import { cpSync, readdirSync } from "node:fs";
 import path from "node:path";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { setTimeout as sleep } from "node:timers/promises";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import type { ArchiverReport } from "../../src/backup/archiver-status.ts";
 import { FolderStore, createBase, findMembers, openArchive } from "../../src/backup/index.ts";
 import { rebuildTree } from "../../src/backup/rebuild-tree.ts";
@@ -118,4 +119,19 @@ test("restored data survives a kill of all servers right after their start", asy
     await ensemble.startServer(id);
   }
   await ensemble.whenServing();
+});
+
+test("with --wait, a backup outlasts a time in which no server accepts a session", async () => {
+  const pair = await TestEnsemble.start(2, { reconfigEnabled: "true" });
+  onTestFinished(() => pair.dispose());
+  await pair.kill(2);
+  const folder = temporaryFolder();
+  const create = (...flags: string[]) =>
+    new CommandRun(folder, "backup", "create", "archive", "-s", pair.connectString(), ...flags);
+  const waiting = create("--wait", "3m");
+  // This one starts later, so by its end the other has failed once too.
+  await sleep(1000);
+  expect(await create().exit).toBe(4);
+  await pair.start("ensemble", 2);
+  expect(await waiting.exit, waiting.output).toBe(0);
 });
