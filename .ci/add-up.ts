@@ -47,7 +47,9 @@ export function addUp(
   const passed = totals.reduce((sum, total) => sum + total.passed, 0);
   const failed = totals.reduce((sum, total) => sum + total.failed, 0);
   const lines = totals.flatMap((total) => total.lines);
-  if (passed + failed === 0) return { passed, failed: 1, lines: [...lines, "NO TEST RAN"] };
+  const wantsTests = steps.some(({ exitCode, suites }) => exitCode !== null && suites.length > 0);
+  const isEmpty = wantsTests ? passed + failed === 0 : steps.every((one) => one.exitCode === null);
+  if (isEmpty) return { passed, failed: 1, lines: [...lines, "NO TEST RAN"] };
   return { passed, failed, lines };
 }
 

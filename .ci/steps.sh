@@ -33,6 +33,8 @@ read_choice() {
   for name in "${only[@]}"; do
     [[ " $names " == *" $name "* ]] || give_up "ENSEMBLE_ONLY has '$name': expected one of: $names"
   done
+  for name in $names; do ! is_on "$name" || return 0; done
+  give_up "ENSEMBLE_SKIP and ENSEMBLE_ONLY leave no step to run"
 }
 
 is_on() {
@@ -49,7 +51,7 @@ step() {
   if is_on "$name"; then
     mkdir -p "$folder"
     echo "=== $name begins after $SECONDS s; its output grows in $folder/output"
-    ENSEMBLE_REPORT_DIR=$folder timeout --kill-after=60 "${minutes}m" "$@" >"$folder/output" 2>&1 &
+    ENSEMBLE_REPORT_DIR=$folder timeout --kill-after=60 "${minutes}m" "$@" >"$folder/output" 2>&1 9<&- &
     echo $! >"$folder/pid"
     wait $!
     code=$?
@@ -70,11 +72,15 @@ lane() {
 
 # Ends the lanes and the running steps. `timeout` passes the signal on to a step's processes.
 cancel() {
-  local pid pids
-  pids=$(cat "$reports"/*/pid 2>/dev/null)
-  # shellcheck disable=SC2086
-  kill "${lanes[@]}" $pids 2>/dev/null
-  for pid in $pids; do timeout 70 tail --pid="$pid" -f /dev/null; done
+  local file running
+  mapfile -t running < <(find "$reports" -name pid)
+  kill "${lanes[@]}" 2>/dev/null
+  for file in "${running[@]}"; do kill "$(cat "$file")" 2>/dev/null; done
+  for file in "${running[@]}"; do
+    timeout 70 tail --pid="$(cat "$file")" -f /dev/null
+    printf '\n=== %s was cancelled\n' "$(basename "${file%/pid}")"
+    cat "${file%/pid}/output"
+  done
   give_up "The run was cancelled"
 }
 
@@ -87,6 +93,9 @@ list_checkout() {
 # Prepares the run, and installs the npm packages
 begin() {
   read_choice
+  # A second run would replace the packages under the first.
+  exec 9<.
+  flock --nonblock 9 || give_up "Another run uses $PWD: wait for its end, or use another clone"
   mkdir -p "$ENSEMBLE_CACHE" || give_up "Cannot create ENSEMBLE_CACHE, $ENSEMBLE_CACHE"
   reports=$(mktemp -d) || give_up "Cannot create a temporary folder"
   lanes=()

@@ -52,6 +52,11 @@ test("addUp() counts a run without tests as a failure", () => {
   expect(addUp([{ ...step, exitCode: null }], new Map())).toMatchObject({ passed: 0, failed: 1 });
 });
 
+test("addUp() wants no test of a run that has only checks, but of one that has a suite", () => {
+  expect(addUp([{ ...step, suites: [] }], new Map())).toMatchObject({ passed: 0, failed: 0 });
+  expect(addUp([step], unit())).toMatchObject({ passed: 0, failed: 1 });
+});
+
 test("listSlowest() begins with the slowest file", () => {
   const reports = unit({ name: "a", seconds: 2 }, { name: "b", seconds: 61.7 }, { name: "c" });
   expect(listSlowest(reports, 2)).toEqual(["    62 s  b", "     2 s  a"]);

@@ -17,7 +17,11 @@ export class SumReporter implements Reporter {
     }
     const files = modules.map(reportFile);
     const passed = files.reduce((sum, file) => sum + file.passed, 0);
-    const failed = files.flatMap((file) => file.failures).length + unhandled.length;
+    let failed = files.flatMap((file) => file.failures).length + unhandled.length;
+    if (passed + failed === 0) {
+      console.log("NO TEST RAN");
+      process.exitCode = failed = 1;
+    }
     const skipped = files.flatMap((file) => file.skipped).length;
     const counts = `${passed} passed, ${failed} failed${skipped > 0 ? `, ${skipped} skipped` : ""}`;
     console.log(`${counts}, in ${Math.round(process.uptime())} s`);
