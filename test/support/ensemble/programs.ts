@@ -2,6 +2,7 @@
 import { ENTRY_POINT } from "../entry-point.ts";
 import { installApacheZooKeeper } from "../installs/apache-zookeeper.ts";
 import type { ApacheLine } from "../installs/apache-zookeeper.ts";
+import { SERVER_CLASS, classArchiveFlags } from "../installs/class-archive.ts";
 import type { MemberLayout } from "./member-layout.ts";
 
 /** Ensemble, or a release of Apache ZooKeeper. "apache" is a release of the 3.9 line. */
@@ -41,8 +42,10 @@ export async function commandOf(
     };
   }
   const line = program === "apache" ? "3.9" : (program.slice("apache-".length) as ApacheLine);
-  const { classPath } = await installApacheZooKeeper(line);
+  const apache = await installApacheZooKeeper(line);
   const flags = [...(jvmFlags ?? STOCK_JVM_FLAGS), "-Dzookeeper.admin.enableServer=false"];
-  const main = "org.apache.zookeeper.server.quorum.QuorumPeerMain";
-  return { words: ["java", ...flags, "-cp", classPath, main, member.zooCfgPath], env };
+  // Benchmarks run ZooKeeper as its users do.
+  if (process.env["VITEST"] !== undefined) flags.push(...(await classArchiveFlags(apache)));
+  const words = ["java", ...flags, "-cp", apache.classPath, SERVER_CLASS, member.zooCfgPath];
+  return { words, env };
 }

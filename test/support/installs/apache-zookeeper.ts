@@ -144,7 +144,8 @@ function entryName(version: string): string {
 
 function describe(version: string): ApacheZooKeeper {
   const folder = cachedPath(entryName(version));
-  const classPath = [path.join(folder, "conf"), path.join(folder, "lib", "*")];
+  // The jars come first, because `class-archive.ts` covers only the start of a class path.
+  const classPath = [path.join(folder, "lib", "*"), path.join(folder, "conf")];
   return { version, folder, classPath: classPath.join(path.delimiter) };
 }
 
