@@ -3,8 +3,9 @@
  * so the tests check what it prints.
  */
 import { execFile } from "node:child_process";
-import { delimiter, join } from "node:path";
+import { delimiter, dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { ENTRY_POINT } from "../../support/entry-point.ts";
 import { cachedPath } from "../../support/installs/cache.ts";
 
 /** The folder in which the recipe in `kubernetes/` keeps its builds and the running cluster. */
@@ -12,8 +13,8 @@ export const CLUSTER_HOME = process.env["CLUSTER_HOME"] ?? cachedPath("cluster")
 
 const KUBECONFIG = join(CLUSTER_HOME, "kubeconfig");
 
-/** Has the plugin of this clone. */
-const OWN_PROGRAMS = fileURLToPath(new URL("../../../bin", import.meta.url));
+/** The plugin lies beside the tests' bundle. Without a bundle, that of the clone is found. */
+const PLUGINS = [dirname(ENTRY_POINT), fileURLToPath(new URL("../../../bin", import.meta.url))];
 
 const OUTPUT_BYTES_MAX = 64 * 1024 * 1024;
 
@@ -26,7 +27,7 @@ export interface Ran {
 
 /** The environment in which the cluster's programs find the cluster and the plugin. */
 export function clusterEnv(): NodeJS.ProcessEnv {
-  const path = [join(CLUSTER_HOME, "bin"), OWN_PROGRAMS, process.env["PATH"]].join(delimiter);
+  const path = [join(CLUSTER_HOME, "bin"), ...PLUGINS, process.env["PATH"]].join(delimiter);
   return { ...process.env, PATH: path, CLUSTER_HOME, KUBECONFIG };
 }
 

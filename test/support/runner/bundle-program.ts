@@ -21,6 +21,8 @@ export async function setup(): Promise<void> {
   await build(packageOptions(join(root, "dist/main")));
   mkdirSync(join(root, "dist/console"));
   writeFileSync(join(root, "dist/console/page.json"), JSON.stringify(await buildPage()));
+  const plugin = `#!${process.execPath}\nimport "./ensemble.js";\n`;
+  writeFileSync(join(root, "dist/main/kubectl-ensemble"), plugin, { mode: 0o755 });
   process.env["ENSEMBLE_TEST_PROGRAM"] = join(root, "dist/main/ensemble.js");
   // Saves each start the compilation of the bundle and of its packages.
   process.env["NODE_COMPILE_CACHE"] = join(root, "compiled");
