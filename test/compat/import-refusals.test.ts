@@ -61,6 +61,9 @@ await describeWithPeers("Apache servers that are to be imported", [installApache
       expect(stderr).toContain("Settings may be missing");
       expect(await configOf(group)).toBe(before);
       await group.kill([3]);
+      // If it has led, the others are not sure to serve before one of them leads.
+      await group.whenLed([1, 2]);
+      await group.whenServing([1, 2]);
       expect(await read(group)).toMatchObject({ reason: "ServersUnreachable" });
       expect((await runAdopt(group.connectString())).blockers).toEqual([
         "ServersUnreachable",
