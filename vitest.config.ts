@@ -30,6 +30,9 @@ const PROOF = [
   "test/integration/faults.test.ts",
 ];
 
+/** These start ZooKeeper so often that they run at night. Shorter files cover their areas by day. */
+const LONG = ["test/compat/mixed-quorum.test.ts", "test/compat/tls.test.ts"];
+
 const ZOOKEEPER = ["test/compat/zookeeper-tests.test.ts"];
 const SECURITY = ["test/compat/security/*.test.ts"];
 
@@ -72,7 +75,12 @@ const USUAL: Record<string, Suite> = {
 /** These take part only with `--project`, because they need other programs or many minutes. */
 const ON_REQUEST: Record<string, Suite> = {
   proof: { ...servers, include: PROOF, testTimeout: 10 * MINUTE_MS },
-  compat: { ...servers, include: inFolder("compat"), exclude: [...ZOOKEEPER, ...SECURITY] },
+  compat: {
+    ...servers,
+    include: inFolder("compat"),
+    exclude: [...LONG, ...ZOOKEEPER, ...SECURITY],
+  },
+  "compat-long": { ...servers, include: LONG },
   zookeeper: { ...servers, include: ZOOKEEPER },
   security: { ...servers, include: SECURITY, maxWorkers: 1, sequence: { groupOrder: 1 } },
   // All files share one cluster, and each installs the operator in its own way.
