@@ -14,7 +14,7 @@ import { exitCodeOf } from "./exit-code.ts";
 import { commandOf, manifest, quickstartFile } from "./installation.ts";
 import { createPlugin, createProgram } from "./program.ts";
 import { onRelayedSignal } from "./relayed-signals.ts";
-import { behaveAsServer, onStopSignal } from "./server-process.ts";
+import { behaveAsServer, hideExperimentalWarnings, onStopSignal } from "./server-process.ts";
 import { StandardStreams } from "./standard-streams.ts";
 import { systemClock } from "./system-clock.ts";
 import { tuneEngine } from "./tune-engine.ts";
@@ -47,6 +47,7 @@ let isServing = false;
 let exitCode = 0;
 
 async function main(): Promise<void> {
+  hideExperimentalWarnings();
   let describeServer = (): string => "";
   const isPlugin = basename(process.argv[1] ?? "").startsWith("kubectl-ensemble");
   const program = (isPlugin ? createPlugin : createProgram)({

@@ -17,7 +17,6 @@ export const isOnTerminal = isatty(0) && (isatty(1) || isatty(2));
  * Sets up the process. Must be called at the start of a command that serves until it is stopped.
  */
 export function behaveAsServer(describeServer: () => string): void {
-  hideExperimentalWarnings();
   if (!isOnTerminal) process.on("SIGHUP", () => undefined);
   process.on("SIGUSR1", () => undefined);
   let isDiagnosing = false;
@@ -51,7 +50,7 @@ export function onStopSignal(handler: () => void): void {
  * Hides experimental warnings. Node 22 prints one for its SQLite, which locks the data folder, and
  * users can do nothing about it.
  */
-function hideExperimentalWarnings(): void {
+export function hideExperimentalWarnings(): void {
   const printers = process.listeners("warning");
   process.removeAllListeners("warning");
   process.on("warning", (warning) => {
