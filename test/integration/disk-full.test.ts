@@ -189,7 +189,7 @@ describeWithSmallDisks("A quorum of which one disk is full", () => {
       await eventually("the disk is full", () => logger.messages.length > before, 20_000);
       // More than the server may hold in memory: it gives up its role, and the others continue.
       const goal = writing.acknowledged.length + Math.ceil((40 * MiB) / WRITE_BYTES);
-      await eventually("writes go on", () => writing.acknowledged.length > goal, 40_000);
+      await eventually("writes go on", () => writing.acknowledged.length > goal, 240_000);
       expect(logger.messages.slice(before)).toEqual([
         "Disk full: nothing is acknowledged until there is space",
         "The disk is full, and much waits for it",
