@@ -74,6 +74,21 @@ describe("an election with a proposed configuration", () => {
     expect(peer.peer.role).toBe("following");
   });
 
+  test("begins with candidates of the configuration in force after a new voter failed to lead", () => {
+    const another = { leader: 5, zxid: z(1, 2), epoch: 1 };
+    const peer = new ScriptedPeer(options).vote(5, another).vote(2, another).wait(300);
+    expect(peer.peer.role).toBe("following");
+    // Server 5 lacks server 4, which does not know it and would follow an old voter.
+    peer.opened(1).closed(1).wait(1000);
+    peer.vote(5, { ...another, round: 2 }).vote(2, { ...own, round: 2 });
+    expect(peer.wait(300).peer.role).toBe("leading");
+
+    // If the old voter fails too, the new ones have their turn again.
+    while (peer.peer.role === "leading" && peer.nowMs < 60_000) peer.wait(100);
+    peer.vote(5, { ...another, round: 3 }).vote(2, { ...another, round: 3 });
+    expect(peer.wait(300).peer.role).toBe("following");
+  });
+
   test("ignores the proposed configuration if it is not newer than the one in force", () => {
     const peer = new ScriptedPeer({ ...options, config: configText(z(1, 2), [1, 2]) });
     expect(peer.votes.map((vote) => vote.slice(0, 5))).toEqual(["to 2:"]);

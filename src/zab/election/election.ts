@@ -114,9 +114,10 @@ export class Election {
     this.#expected = this.#wanted?.voters.filter((voter) => electors.has(voter)) ?? voters.sids;
     this.#settled.clear();
     this.#missed = 0;
+    // A new voter that was elected and is still new has found no quorum, and may never find one.
+    this.#isNarrow = this.#winner !== undefined && !electors.has(this.#winner.leader);
     this.#winner = undefined;
     this.#rebroadcastMs = this.#context.timing.rebroadcastMinMs;
-    this.#isNarrow = false;
     this.#turnAtMs = nowMs + TURN_MS;
     this.#beginRound();
   }
