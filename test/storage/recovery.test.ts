@@ -3,6 +3,7 @@ import { cpSync, readFileSync, readdirSync, rmSync, truncateSync, writeFileSync 
 import path from "node:path";
 import { describe, expect, test } from "vitest";
 
+import { nullLogger } from "../../src/base/index.ts";
 import { nodeFiles } from "../../src/storage/folders/node-files.ts";
 import { StorageError } from "../../src/storage/index.ts";
 import { scanLogFile } from "../../src/storage/log/log-file-reader.ts";
@@ -151,6 +152,28 @@ describe("recover() after a crash", () => {
         fields: { file, offset: ends[2], reason: "record ends past the file" },
       },
     ]);
+  });
+
+  test.each([
+    ["in the middle", 1024],
+    ["in place of the header", 0],
+  ])("keeps and reports the records behind a hole %s", async (_, holeAt) => {
+    const folder = await folderWith([range(1n, 3n)]);
+    const { log, ends } = logBytes(range(4n, 100n));
+    writeFileSync(fileIn(folder, "log.4"), log.fill(0, holeAt, holeAt + 512));
+    const lastZxid = 3n + BigInt(ends.slice(1).filter((end) => end <= holeAt).length);
+    const stranded = range(4n + BigInt(ends.findIndex((end) => end >= holeAt + 512)), 100n);
+    const errors: unknown[] = [];
+    const logger = { ...nullLogger, error: (_: string, fields: unknown) => errors.push(fields) };
+    expect((await recoverFrom(folder, { logger })).state.lastZxid).toBe(lastZxid);
+    const keptIn = fileIn(folder, `damaged-log.${stranded[0]!.toString(16)}`);
+    expect(errors).toMatchObject([{ count: stranded.length, keptIn }]);
+    const kept: bigint[] = [];
+    await scanLogFile(nodeFiles, keptIn, (zxid) => kept.push(zxid) > 0);
+    expect(kept).toEqual(stranded);
+    // The kept file does not count as newer data that blocks a start.
+    expect((await recoverFrom(folder, { logger })).state.lastZxid).toBe(lastZxid);
+    expect(errors).toHaveLength(1);
   });
 
   test("reads past a torn file when the next file continues it", async () => {

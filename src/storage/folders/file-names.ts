@@ -59,7 +59,7 @@ export function isLeftover(name: string): boolean {
   if (name.startsWith("unfinished-")) return true;
   if (/^(acceptedEpoch|activeConfig|currentEpoch)\.tmp$/.test(name)) return true;
   if (/^(logFolderId|quarantined|volume\.json)\.tmp$/.test(name)) return true;
-  return /^snapshot\.[0-9a-f]+(\.gz|\.snappy)?\.tmp$/.test(name);
+  return /^(snapshot|damaged-log)\.[0-9a-f]+(\.gz|\.snappy)?\.tmp$/.test(name);
 }
 
 /** Whether a file is part of the history: a log, a snapshot in any state, or the current epoch. */

@@ -136,7 +136,7 @@ export function copyRecords(
 ): Promise<LogInspection> {
   const how = { file: target, mode: "create-private", doing: "write" } as const;
   return useFile(nodeFiles, how, async (opened) => {
-    const { header, seal } = beginLog(keys.writing);
+    const { header, encode } = beginLogCopy(keys);
     const pending = [header];
     let written = 0;
     let end = header.length;
@@ -145,9 +145,8 @@ export function copyRecords(
     };
     const copy = async ({ payload, offset }: InspectedRecord): Promise<void> => {
       if (offset >= endOffset) return;
-      const stored = seal?.(payload, end) ?? payload;
-      const record = Buffer.allocUnsafe(stored.length + RECORD_OVERHEAD_BYTES);
-      end += encodeRecord(record, 0, stored);
+      const record = encode(payload);
+      end += record.length;
       pending.push(record);
       if (end - written >= WINDOW_BYTES) await flush();
     };
@@ -157,4 +156,20 @@ export function copyRecords(
     await new Folder(nodeFiles, path.dirname(path.resolve(target))).sync();
     return found;
   });
+}
+
+/** Returns the header of a new log, and a function that returns its records one after the other. */
+export function beginLogCopy(keys: DiskKeys): {
+  readonly header: Buffer;
+  readonly encode: (payload: Buffer) => Buffer;
+} {
+  const { header, seal } = beginLog(keys.writing);
+  let end = header.length;
+  const encode = (payload: Buffer): Buffer => {
+    const stored = seal?.(payload, end) ?? payload;
+    const record = Buffer.allocUnsafe(stored.length + RECORD_OVERHEAD_BYTES);
+    end += encodeRecord(record, 0, stored);
+    return record;
+  };
+  return { header, encode };
 }

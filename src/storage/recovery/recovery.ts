@@ -22,6 +22,7 @@ import { indexOfFileWith, isNextZxid, listLogs } from "../log/log-folder.ts";
 import type { SnapshotDigest } from "../snapshots/snapshot-format.ts";
 import type { SnapshotStore } from "../snapshots/snapshot-store.ts";
 import { StorageError } from "../storage-error.ts";
+import { keepStrandedRecords, type TornTail } from "./stranded-records.ts";
 
 /** Receives the recovered state. */
 export interface RecoveryTarget {
@@ -115,12 +116,16 @@ async function recover(
   const from = indexOfFileWith(files, start.zxid + 1n);
   let tail: { name: string; scan: LogScan } | null = null;
   const empty: NamedFile[] = [];
+  /** The torn tails that will be cut off or removed. */
+  const torn: TornTail[] = [];
   for (const named of files.slice(from)) {
     const file = source.logFolder.fileOf(named.name);
     const scan = await replay.file(file);
+    if (scan.recordCount > 0) torn.length = 0;
     if (scan.torn !== null) {
       const { endOffset: offset, torn: reason } = scan;
       source.logger.warn("Torn tail of a transaction log", { file, offset, reason });
+      torn.push({ file, offset });
     }
     if (scan.recordCount === 0) {
       empty.push(named);
@@ -140,6 +145,12 @@ async function recover(
   await warnOfDataElsewhere(source.searched ?? [], { ...history, logCount: files.length }, source);
   if (source.isReadOnly === true) return history;
   for (const snapshot of start.damaged) await source.snapshots.setAside(snapshot);
+  for (const each of torn) await keepStrandedRecords(source.logFolder, each, source.logger);
+  for (const { name } of empty) {
+    source.logger.warn("Removing an empty transaction log", {
+      file: source.logFolder.fileOf(name),
+    });
+  }
   // A log file is named after its first transaction, so an empty file could block the next one.
   await source.logFolder.removeInOrder(empty.map((file) => file.name).reverse());
   if (tail !== null && tail.scan.torn !== null) {

@@ -2,6 +2,7 @@
 import { expect, test } from "vitest";
 import { adler32 } from "../../../src/wire/adler32.ts";
 import type { StorageError } from "../../../src/storage/index.ts";
+import { scanLogFile } from "../../../src/storage/log/log-file-reader.ts";
 import { keysOf } from "../../support/disk-keys.ts";
 import { MemoryFiles } from "../../support/memory-files.ts";
 import {
@@ -61,6 +62,22 @@ test.each([0, 2048])(
     }
   },
 );
+
+test("The records behind a hole are kept encrypted", async () => {
+  const written = new MemoryFiles();
+  const storage = await freshStorage("/data", { files: written, keys });
+  await appendAll(storage, range(1n, 30n));
+  await storage.close();
+  const holed = Buffer.from(written.contents().get(LOG)!).fill(0, 512, 1024);
+  const files = new MemoryFiles(new Map(written.contents()).set(LOG, holed));
+  await recoverFrom("/data", { files, keys });
+  const first = BigInt(Math.ceil((1024 - HEADER_BYTES) / RECORD_BYTES) + 1);
+  const file = `/data/version-2/damaged-log.${first.toString(16)}`;
+  const kept: Buffer[] = [];
+  await scanLogFile(files, file, (_, payload) => kept.push(payload) > 0, keys);
+  expect(kept).toEqual(range(first, 30n).map((zxid) => payloadOf(zxid)));
+  await expect(scanLogFile(files, file, () => true)).rejects.toMatchObject({ code: "missing-key" });
+});
 
 test("A snapshot that is cut off at any byte is damaged", async () => {
   const { bytes, startWith } = await diskWith(SNAPSHOT);
