@@ -90,8 +90,8 @@ export function createReplica(
       lookup,
       transport: options.gate,
       peerEndpoints: view.quorumEndpoints,
-      configChanged: (next, proposed) => {
-        view.update(next.config ?? active, proposed?.config);
+      configChanged: (next, proposed, heard) => {
+        view.update(next.config ?? active, proposed?.config, heard?.config);
       },
       frameLimits,
       packetBytesMax: 2 * config.juteMaxBufferBytes + PACKET_SPARE_BYTES,

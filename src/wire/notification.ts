@@ -27,6 +27,8 @@ export interface Notification {
   readonly config: string | null;
   /** The settled identity of the sender's ensemble. Only Ensemble servers send it. */
   readonly ensembleId?: string | undefined;
+  /** Text of a later configuration in the sender's log. Only Ensemble servers send it. */
+  readonly proposedConfig?: string | undefined;
 }
 
 /** Largest notification accepted, in bytes. */
@@ -45,7 +47,8 @@ export function encodeNotification(notification: Notification): Buffer {
   writer.writeLong(notification.peerEpoch);
   writer.writeInt(2);
   writer.writeString(notification.config ?? "");
-  writeExtensions(writer, { ensembleId: notification.ensembleId });
+  const { ensembleId, proposedConfig } = notification;
+  writeExtensions(writer, { ensembleId, proposedConfig });
   return writer.takeCopy();
 }
 
@@ -63,8 +66,12 @@ export function decodeNotification(frame: Buffer): Notification {
   const version = reader.remaining >= 4 ? reader.readInt() : 0;
   const config = version >= 2 && reader.remaining >= 4 ? reader.readString() : null;
   const vote = { state: state as PeerState, leader, zxid, electionEpoch, peerEpoch, config };
-  const { ensembleId } = readExtensions(reader);
-  return ensembleId === undefined ? vote : { ...vote, ensembleId };
+  const { ensembleId, proposedConfig } = readExtensions(reader);
+  return {
+    ...vote,
+    ...(ensembleId === undefined ? {} : { ensembleId }),
+    ...(proposedConfig === undefined ? {} : { proposedConfig }),
+  };
 }
 
 /** The server that opened a connection to the election port. */

@@ -55,6 +55,8 @@ export interface ServerExtensions {
   readonly comparesTrees?: boolean;
   /** From a learner: it offers runs as packets. From a leader: it agrees. @default false */
   readonly takesRuns?: boolean;
+  /** Sent with a vote: the text of a configuration in the sender's log that is not in force. */
+  readonly proposedConfig?: string | undefined;
 }
 
 const MAGIC = 0x454e534d;
@@ -77,11 +79,14 @@ const INCARNATION_BIT = 256;
 const FENCED_BIT = 512;
 const COMPARES_TREES_BIT = 1024;
 const TAKES_RUNS_BIT = 2048;
+/** A string follows: the proposed configuration. */
+const PROPOSED_CONFIG_BIT = 4096;
 
 /** Appends the extensions; writes nothing if there are none. */
 export function writeExtensions(writer: JuteWriter, extensions: ServerExtensions): void {
   const { knowsHandOver, takesProgress, ensembleId, history, frameBytesMax, wantsLog } = extensions;
   const { historyId, memoryLimits, incarnation, fenced, comparesTrees, takesRuns } = extensions;
+  const { proposedConfig } = extensions;
   const mask =
     (knowsHandOver === true ? KNOWS_HAND_OVER_BIT : 0) |
     (takesProgress === true ? TAKES_PROGRESS_BIT : 0) |
@@ -94,7 +99,8 @@ export function writeExtensions(writer: JuteWriter, extensions: ServerExtensions
     (incarnation === undefined ? 0 : INCARNATION_BIT) |
     (fenced === undefined ? 0 : FENCED_BIT) |
     (comparesTrees === true ? COMPARES_TREES_BIT : 0) |
-    (takesRuns === true ? TAKES_RUNS_BIT : 0);
+    (takesRuns === true ? TAKES_RUNS_BIT : 0) |
+    (proposedConfig === undefined ? 0 : PROPOSED_CONFIG_BIT);
   if (mask === 0) return;
   writer.writeInt(MAGIC);
   writer.writeInt(mask);
@@ -111,6 +117,7 @@ export function writeExtensions(writer: JuteWriter, extensions: ServerExtensions
     writer.writeInt(fenced.length);
     for (const one of fenced) writer.writeString(one);
   }
+  if (proposedConfig !== undefined) writer.writeString(proposedConfig);
 }
 
 /**
@@ -128,6 +135,7 @@ export function readExtensions(reader: JuteReader): ServerExtensions {
   const memoryLimits = (mask & MEMORY_LIMITS_BIT) === 0 ? undefined : readMemoryLimits(reader);
   const incarnation = (mask & INCARNATION_BIT) === 0 ? undefined : readEnsembleId(reader);
   const fenced = (mask & FENCED_BIT) === 0 ? undefined : readFenced(reader);
+  const proposedConfig = (mask & PROPOSED_CONFIG_BIT) === 0 ? null : reader.readString();
   return {
     knowsHandOver: (mask & KNOWS_HAND_OVER_BIT) !== 0,
     takesProgress: (mask & TAKES_PROGRESS_BIT) !== 0,
@@ -141,6 +149,7 @@ export function readExtensions(reader: JuteReader): ServerExtensions {
     ...(fenced === undefined ? {} : { fenced }),
     ...((mask & COMPARES_TREES_BIT) === 0 ? {} : { comparesTrees: true }),
     ...((mask & TAKES_RUNS_BIT) === 0 ? {} : { takesRuns: true }),
+    ...(proposedConfig === null ? {} : { proposedConfig }),
   };
 }
 

@@ -15,6 +15,9 @@
  * committed only when it is in the logs of a quorum of this one. A server that does not know the
  * next one still needs a quorum of this one to lead. A member of that quorum has a longer log, so
  * the server gives up.
+ *
+ * The longest log may be that of a new voter, and a server that lacks the proposal must be able to
+ * follow it. So votes tell of proposals. One that is only `heard` of counts for no quorum.
  */
 import type { Logger } from "../base/index.ts";
 import { QuorumConfigError, formatHex } from "../wire/index.ts";
@@ -37,6 +40,8 @@ export class Configurations {
   readonly #options: ConfigurationsOptions;
   #active: Membership;
   #lastSeen: Membership | undefined;
+  #heard: Membership | undefined;
+  #heardVoters: Voters | undefined;
   #voters: Voters;
   #electors: Voters;
 
@@ -77,6 +82,11 @@ export class Configurations {
    */
   get electors(): Voters {
     return this.#electors;
+  }
+
+  /** The voters of a proposed configuration that only other servers have, if any. */
+  get heardVoters(): Voters | undefined {
+    return this.#heardVoters;
   }
 
   /** Whether servers outside the configuration may connect and learn. */
@@ -144,9 +154,8 @@ export class Configurations {
       voters: next.voters,
       observers: next.observers,
     });
-    const { pending } = outbox;
-    pending.disk.push({ seq: outbox.nextSeq(), kind: "active-config", config: next });
-    pending.events.push({ kind: "config", active: next, lastSeen: this.#lastSeen });
+    outbox.pending.disk.push({ seq: outbox.nextSeq(), kind: "active-config", config: next });
+    this.#report();
     return isChange;
   }
 
@@ -155,23 +164,54 @@ export class Configurations {
    * knows that it is committed. Returns whether the members changed.
    */
   learn(text: string | null): boolean {
-    if (!this.isChangeable || text === null || text === this.#active.text) return false;
+    const next = this.#readVote(text, this.#active);
+    return next !== undefined && this.activate(next);
+  }
+
+  /** Notes a proposed configuration that came with a vote. Returns false unless it is news. */
+  hear(text: string | null): boolean {
+    const known = this.#heard ?? this.newest;
+    const next = this.#readVote(text, known);
+    if (next === undefined) return false;
+    if (next.version <= known.version || next.version <= this.newest.version) return false;
+    this.#setHeard(next);
+    return true;
+  }
+
+  /** Call this on entering service: the log now has every proposal that matters. */
+  forgetHeard(): void {
+    if (this.#heard !== undefined) this.#setHeard(undefined);
+  }
+
+  /** Returns the configuration in a vote, unless it is the `known` one or of no use. */
+  #readVote(text: string | null, known: Membership): Membership | undefined {
+    if (!this.isChangeable || text === null || text === known.text) return undefined;
     try {
-      return this.activate(parseMembership(text));
+      return parseMembership(text);
     } catch (error) {
       if (!(error instanceof QuorumConfigError)) throw error;
       this.#options.logger.warn("Ignoring the configuration of a vote", {
         expected: error.message,
       });
-      return false;
+      return undefined;
     }
+  }
+
+  #setHeard(next: Membership | undefined): void {
+    this.#heard = next;
+    this.#heardVoters = next && new Voters([next]);
+    this.#report();
   }
 
   #setLastSeen(next: Membership | undefined): void {
     this.#lastSeen = next;
     this.#voters = this.#reckon();
-    const { events } = this.#options.outbox.pending;
-    events.push({ kind: "config", active: this.#active, lastSeen: next });
+    this.#report();
+  }
+
+  #report(): void {
+    const known = { active: this.#active, lastSeen: this.#lastSeen, heard: this.#heard };
+    this.#options.outbox.pending.events.push({ kind: "config", ...known });
   }
 
   #reckon(): Voters {

@@ -183,6 +183,7 @@ export function announceService(
   leader: bigint,
 ): void {
   context.rejection = undefined;
+  context.configs.forgetHeard();
   const { events } = context.outbox.pending;
   events.push({ kind: "role", role, serving: true, epoch, leader, isHandOver: false });
 }

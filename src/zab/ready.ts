@@ -199,6 +199,8 @@ export type PeerEvent =
       readonly kind: "config";
       readonly active: Membership;
       readonly lastSeen: Membership | undefined;
+      /** A proposal that only other servers have. Its members may be dialled as well. */
+      readonly heard: Membership | undefined;
     };
 
 /**

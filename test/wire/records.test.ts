@@ -414,6 +414,15 @@ describe("election messages", () => {
     );
   });
 
+  test("carry a proposed configuration after the bytes that others read", () => {
+    const numbers = { leader: 1n, zxid: 2n, electionEpoch: 3n, peerEpoch: 0n };
+    const plain = { ...numbers, state: 0 as const, config: "c" };
+    const bytes = encodeNotification({ ...plain, proposedConfig: "d" });
+    expect(decodeNotification(bytes)).toEqual({ ...plain, proposedConfig: "d" });
+    const start = encodeNotification(plain).toString("hex");
+    expect(bytes.toString("hex")).toBe(`${start}454e534d000010000000000164`);
+  });
+
   test("are readable in the formats of old servers", () => {
     const vote = { state: 2, leader: 1n, zxid: 0x5_0000_0001n, electionEpoch: 3n, peerEpoch: 5n };
     const whole = encodeNotification({ ...vote, state: 2, config: "c" });

@@ -5,7 +5,7 @@
  */
 import { describe, expect, test } from "vitest";
 import { PeerState } from "../../src/wire/index.ts";
-import { ScriptedPeer, configText, z } from "./scripted-peer.ts";
+import { ScriptedPeer, configText, join, z } from "./scripted-peer.ts";
 
 const first = configText(5n, [1, 2, 3]);
 
@@ -92,6 +92,55 @@ describe("an election with a proposed configuration", () => {
   test("ignores the proposed configuration if it is not newer than the one in force", () => {
     const peer = new ScriptedPeer({ ...options, config: configText(z(1, 2), [1, 2]) });
     expect(peer.votes.map((vote) => vote.slice(0, 5))).toEqual(["to 2:"]);
+  });
+});
+
+describe("a vote that tells of a proposed configuration", () => {
+  const proposedConfig = configText(z(1, 2), [1, 2, 3, 4]);
+  const options = { config: first, log: [z(1, 1)], currentEpoch: 1 };
+  const newVoter = { leader: 4, zxid: z(1, 3), epoch: 1 };
+
+  test("lets a server that lacks it follow a new voter", () => {
+    const peer = new ScriptedPeer(options).vote(2, { ...newVoter, proposedConfig });
+    expect(peer.events).toEqual(["config 0x100000002 heard of"]);
+    expect(peer.votes.at(-1)).toBe("to 4: 4 (1, 0x100000003) in round 1, LOOKING");
+    expect(peer.wait(300).dials).toEqual(["4 as 1"]);
+    expect(peer.peer.lastSeen).toBeUndefined();
+  });
+
+  test("makes the old voters wait for the new ones", () => {
+    const old = { leader: 2, zxid: z(1, 2), epoch: 1 };
+    const peer = new ScriptedPeer(options).vote(2, { ...old, proposedConfig }).vote(3, old);
+    expect(peer.peer.role).toBe("looking");
+    expect(peer.vote(4, newVoter).vote(2, newVoter).wait(300).dials).toEqual(["4 as 1"]);
+  });
+
+  test("is ignored if it comes from no voter, is outdated, or cannot be read", () => {
+    for (const [from, text] of [
+      [4, proposedConfig],
+      [2, configText(4n, [1, 2, 3, 4])],
+      [2, "server.4=?"],
+    ] as const) {
+      const peer = new ScriptedPeer(options).vote(from, { ...newVoter, proposedConfig: text });
+      expect(peer.events).toEqual([]);
+      expect(peer.vote(3, newVoter).wait(300).peer.role).toBe("looking");
+    }
+  });
+
+  test("ends the vote for a candidate that a later proposal does not have", () => {
+    const later = configText(z(2, 1), [1, 2, 3, 5]);
+    const peer = new ScriptedPeer(options).vote(2, { ...newVoter, proposedConfig });
+    peer.vote(3, { leader: 3, proposedConfig: later });
+    expect(peer.wait(300).peer.role).toBe("looking");
+  });
+
+  test("counts for no quorum, and is forgotten in service", () => {
+    const own = { leader: 1, zxid: z(1, 1), epoch: 1 };
+    const others = configText(z(1, 2), [4, 5]);
+    const peer = new ScriptedPeer(options).vote(2, { ...own, proposedConfig: others });
+    expect(peer.vote(3, own).wait(300).peer.role).toBe("leading");
+    join(peer, 2, 3, { zxid: z(1, 1), currentEpoch: 1 }).persist();
+    expect(peer.receive(2, "ack", z(2, 0)).events).toEqual(["config 0x5", "leading serving in 2"]);
   });
 });
 

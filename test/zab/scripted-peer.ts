@@ -75,6 +75,7 @@ export interface ScriptedVote {
   readonly round?: number;
   readonly state?: PeerState;
   readonly config?: string;
+  readonly proposedConfig?: string;
   readonly ensembleId?: string;
 }
 
@@ -136,7 +137,7 @@ export class ScriptedPeer {
 
   vote(from: number, vote: ScriptedVote): this {
     const { leader, zxid = 0n, epoch = 0, round = 1, state = PeerState.looking } = vote;
-    const { config = null, ensembleId } = vote;
+    const { config = null, proposedConfig, ensembleId } = vote;
     return this.#step(() =>
       this.peer.receiveNotification(BigInt(from), {
         state,
@@ -145,6 +146,7 @@ export class ScriptedPeer {
         electionEpoch: BigInt(round),
         peerEpoch: BigInt(epoch),
         config,
+        proposedConfig,
         ensembleId,
       }),
     );
@@ -273,7 +275,8 @@ export class ScriptedPeer {
       if (event.kind === "hold" && event.answer !== null) return "hold, out of reach";
       if (event.kind === "odd-learner") return `odd-learner: ${event.oddity} ${event.sid}`;
       if (event.kind === "config") {
-        const { active, lastSeen } = event;
+        const { active, lastSeen, heard } = event;
+        if (heard !== undefined) return `config ${formatHex(heard.version)} heard of`;
         const proposed = lastSeen === undefined ? "" : `, ${formatHex(lastSeen.version)} proposed`;
         return `config ${formatHex(active.version)}${proposed}`;
       }

@@ -20,6 +20,8 @@ export class EnsembleView {
   readonly #listeners: (() => void)[] = [];
   #active: QuorumConfig;
   #lastSeen: QuorumConfig | undefined;
+  /** A proposal that only other servers have in their logs. */
+  #heard: QuorumConfig | undefined;
   #own: ServerSpec | undefined;
 
   /** @param stated this server's line in its own files; used while the server is not a member. */
@@ -42,9 +44,10 @@ export class EnsembleView {
     return this.#lastSeen;
   }
 
-  /** The lines of the configuration in force, and those of the proposed one. */
+  /** The lines of the configuration in force, and those of proposed ones. */
   get lines(): ServerSpec[] {
-    return [...this.#active.servers.values(), ...(this.#lastSeen?.servers.values() ?? [])];
+    const configs = [this.#active, this.#lastSeen, this.#heard];
+    return configs.flatMap((config) => [...(config?.servers.values() ?? [])]);
   }
 
   /**
@@ -58,11 +61,13 @@ export class EnsembleView {
   /**
    * Applies the configurations from the core. Proposed members get endpoints like those in force.
    */
-  update(active: QuorumConfig, lastSeen: QuorumConfig | undefined): void {
+  update(active: QuorumConfig, lastSeen: QuorumConfig | undefined, heard?: QuorumConfig): void {
     this.#active = active;
     this.#lastSeen = lastSeen;
+    this.#heard = heard;
     this.#own = active.servers.get(this.#sid) ?? this.#own;
-    const members = new Map([...(lastSeen?.servers ?? []), ...active.servers]);
+    const proposed = [...(heard?.servers ?? []), ...(lastSeen?.servers ?? [])];
+    const members = new Map([...proposed, ...active.servers]);
     if (this.#own !== undefined) members.set(this.#sid, this.#own);
     for (const port of ["quorumPort", "electionPort"] as const) {
       const endpoints = this.#endpoints[port];

@@ -32,7 +32,7 @@ export interface ReplicaOptions extends ReplicatedTreeOptions, LearnerEndpoints 
   readonly clock: Clock;
   readonly peerEndpoints: ReadonlyMap<bigint, Endpoint>;
   /** Called when the core learns of another configuration, in force or proposed. */
-  readonly configChanged: (active: Membership, lastSeen: Membership | undefined) => void;
+  readonly configChanged: (active: Membership, lastSeen?: Membership, heard?: Membership) => void;
   /** Resolves the host names of peers. @default the system's resolver */
   readonly lookup: LookupFunction | undefined;
   readonly transport: PeerTransport;

@@ -244,7 +244,7 @@ export class Replica {
     } else if (event.kind === "config") {
       // A transaction applied in the same turn may have brought a newer configuration.
       if (event.active.config !== undefined) writeConfigNode(this.tree, event.active.config);
-      this.#options.configChanged(event.active, event.lastSeen);
+      this.#options.configChanged(event.active, event.lastSeen, event.heard);
       this.ports.follow();
     } else if (event.kind === "learner-admitted") {
       this.links.admitted(event.link, event.sid);

@@ -82,6 +82,12 @@ export class Election {
     return this.#context.configs.voters;
   }
 
+  /** Whether `sid` is one of `#voters`, or a voter of a proposal that this server has heard of. */
+  #isKnown(sid: bigint): boolean {
+    const { voters, heardVoters } = this.#context.configs;
+    return voters.has(sid) || heardVoters?.has(sid) === true;
+  }
+
   get round(): bigint {
     return this.#round;
   }
@@ -126,13 +132,13 @@ export class Election {
   receive(from: bigint, notification: Notification, nowMs: number): void {
     this.#nowMs = nowMs;
     if (this.#winner !== undefined) return;
-    const voters = this.#voters();
-    if (!voters.has(from)) {
+    if (this.#voters().has(from)) this.#hear(notification.proposedConfig ?? null);
+    if (!this.#isKnown(from)) {
       this.reply(from, PeerState.looking, this.#ownVote());
       return;
     }
     const vote = voteOf(notification);
-    if (!voters.has(vote.leader)) {
+    if (!this.#isKnown(vote.leader)) {
       // A voter that does not stand has to hear of a candidate before it can vote.
       const isAsking = vote.leader === NO_VOTE && vote.state === PeerState.looking;
       if (isAsking && this.#hasCandidate()) this.reply(from, PeerState.looking, this.#ownVote());
@@ -154,7 +160,8 @@ export class Election {
       return;
     }
     const { timing, configs } = this.#context;
-    if (configs.lastSeen !== undefined && nowMs >= this.#turnAtMs) this.#turn();
+    const isChanging = configs.lastSeen !== undefined || configs.heardVoters !== undefined;
+    if (isChanging && nowMs >= this.#turnAtMs) this.#turn();
     else if (canLead(this.#context) !== this.#stands) this.#beginRound();
     if (nowMs < this.#rebroadcastAtMs) return;
     // Nobody notifies a server without a vote of a decision that it missed, so it must keep asking.
@@ -178,8 +185,17 @@ export class Election {
         peerEpoch: vote.peerEpoch,
         config: configs.active.text,
         ...(isIdSettled && ensembleId !== null ? { ensembleId } : {}),
+        ...(configs.lastSeen === undefined ? {} : { proposedConfig: configs.lastSeen.text }),
       },
     });
+  }
+
+  #hear(proposedConfig: string | null): void {
+    if (!this.#context.configs.hear(proposedConfig)) return;
+    this.#turnAtMs = this.#nowMs + TURN_MS;
+    // The candidate may be from an earlier proposal, and its address is gone with that.
+    const { leader } = this.#proposal;
+    if (leader !== NO_VOTE && !this.#isKnown(leader)) this.#beginRound();
   }
 
   #receiveLooking(from: bigint, vote: Vote): void {
@@ -266,9 +282,9 @@ export class Election {
   }
 
   /**
-   * Switches to the other set of candidates. Voters that do not know the proposed configuration
-   * accept no vote for its new voters, one of which may have the highest id among equals. Voters
-   * that do know it may need a new voter as leader, because it may have the longest history.
+   * Switches to the other set of candidates. ZooKeeper servers that lack the proposed configuration
+   * accept no vote for its new voters, one of which may have the highest id among equals. But a new
+   * voter may be needed as leader, because it may have the longest history.
    */
   #turn(): void {
     this.#isNarrow = !this.#isNarrow;
@@ -296,8 +312,9 @@ export class Election {
 
   #mayLead(sid: bigint): boolean {
     if (sid === this.#context.sid && !this.#stands) return false;
-    const { voters, electors } = this.#context.configs;
-    return (this.#isNarrow ? electors : voters).mayLead(sid);
+    const { voters, electors, heardVoters } = this.#context.configs;
+    if (this.#isNarrow) return electors.mayLead(sid);
+    return voters.mayLead(sid) || heardVoters?.mayLead(sid) === true;
   }
 
   #ownVote(): Vote {
@@ -319,7 +336,7 @@ export class Election {
   #broadcast(): void {
     const { sid } = this.#context;
     const vote = this.#ownVote();
-    for (const voter of this.#voters().sids) {
+    for (const voter of this.#withHeard(this.#voters().sids)) {
       if (voter !== sid) this.reply(voter, PeerState.looking, vote);
     }
     this.#rebroadcastAtMs = this.#nowMs + this.#rebroadcastMs;
@@ -337,11 +354,15 @@ export class Election {
     }
     if (!voters.isQuorum(mask, "election")) {
       this.#decideAtMs = undefined;
-    } else if (this.#expected.every((voter) => this.#agrees(voter, own))) {
+    } else if (this.#withHeard(this.#expected).every((voter) => this.#agrees(voter, own))) {
       this.#decide(own);
     } else {
       this.#decideAtMs ??= this.#nowMs + timing.finalizeWaitMs;
     }
+  }
+
+  #withHeard(sids: readonly bigint[]): bigint[] {
+    return [...new Set([...sids, ...(this.#context.configs.heardVoters?.sids ?? [])])];
   }
 
   #agrees(voter: bigint, own: Vote): boolean {
