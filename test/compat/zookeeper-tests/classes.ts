@@ -133,7 +133,13 @@ export const RUNNING: readonly RunningClass[] = [
     leftOut: { testUnreadableFileInput: "fails for root, who can read every file" },
   },
   { name: "test.NullDataTest" },
-  { name: "test.MultiOperationTest" },
+  {
+    name: "test.MultiOperationTest",
+    leftOut: {
+      testMultiReadOpCountLimitRejected: CHANGES_RUNNING,
+      testMultiReadResponseByteLimitRejected: CHANGES_RUNNING,
+    },
+  },
   { name: "GetEphemeralsTest" },
   { name: "test.FourLetterWordsTest" },
   {
