@@ -48,6 +48,7 @@ export class Faults {
     this.#every(options.wipeEveryMs, () => this.#wipe());
     this.#every(options.rotEveryMs, () => this.#rot());
     this.#every(options.skewEveryMs ?? 0, () => this.#skew());
+    if (options.blackoutInChangeMs !== undefined) this.#awaitChange(options.blackoutInChangeMs);
   }
 
   /** Ends all faults, so that every server runs and is reachable. */
@@ -102,6 +103,23 @@ export class Faults {
       victim.crash(isPowerLoss);
       this.#later(options.downMaxMs, () => victim.start());
     }
+  }
+
+  #awaitChange(withinMs: number): void {
+    const { scheduler, servers } = this.#world;
+    if (!this.#isOn) return;
+    const peer = servers.find(({ isLeading }) => isLeading)?.replica?.peer;
+    const [old, next] = [peer?.membership.voters ?? [], peer?.lastSeen?.voters ?? []];
+    if (next.length === 0 || next.filter((sid) => old.includes(sid)).length * 2 > next.length) {
+      scheduler.after(1, () => this.#awaitChange(withinMs));
+      return;
+    }
+    for (const { sid, disk, isLeading } of servers) {
+      if (old.includes(sid) && !isLeading) disk.slowness = this.#options.slowDiskFactor;
+    }
+    this.#later(withinMs, () => {
+      if (this.#isOn) for (const server of servers) server.crash(true);
+    });
   }
 
   /** Separates servers into two groups, or one server from another or its clients, for a while. */

@@ -6,7 +6,7 @@
 import { expect, test } from "vitest";
 import { IS_NIGHTLY } from "../../support/nightly.ts";
 import { edited } from "../machine/substitution.ts";
-import { expiringOwners } from "./mutations/circumstances.ts";
+import { expiringOwners, halfKnownChanges } from "./mutations/circumstances.ts";
 import { mutations } from "./mutations/mutations.ts";
 import { optionsOf } from "./options.ts";
 import { runSeeds } from "./run-seeds.ts";
@@ -53,6 +53,15 @@ test("no watch is lost when connections break while sessions with ephemeral node
   expect(results.flat().flatMap(({ failure }) => failure?.message ?? [])).toEqual([]);
   const expired = results.flat().reduce((sum, result) => sum + result.expired, 0);
   expect(expired).toBeGreaterThan(seeds.length * 25);
+});
+
+test("a leader is found after a blackout in the middle of a change of the voters", async () => {
+  const seeds = Array.from({ length: IS_NIGHTLY ? 150 : 8 }, (_, index) => index + 1);
+  const results = await Promise.all(
+    [3, 4].map((voters) => runSeeds({ seeds, override: { ...halfKnownChanges, voters } })),
+  );
+  expect(results.flat().flatMap(({ failure }) => failure?.message ?? [])).toEqual([]);
+  expect(results.flat().filter(({ epochs }) => epochs > 1).length).toBeGreaterThan(seeds.length);
 });
 
 test("the same seed repeats a run exactly, and another seed gives a different run", async () => {

@@ -276,3 +276,16 @@ export const calmHandOvers: Partial<SimOptions> = {
   faultyMs: 9_000,
   members: { ...noChanges, handOverEveryMs: 500 },
 };
+
+/** A blackout leaves a change of the voters, and the writes after it, on some disks only. */
+export const halfKnownChanges: Partial<SimOptions> = {
+  ...busy,
+  faultyMs: 2_000,
+  requestEveryMs: 8,
+  writeShare: 1,
+  burstMax: 1,
+  disk: { syncMinMs: 1, syncMaxMs: 30 },
+  network: { delayMinMs: 0, delayMaxMs: 3, spikeChance: 0, spikeMs: 0, splitChance: 0 },
+  members: { spares: 2, votersMin: 2, changeEveryMs: 20, handOverEveryMs: 0 },
+  faults: { ...noFaults, blackoutInChangeMs: 40 },
+};

@@ -1,5 +1,5 @@
 /** Defects in changes of the members. */
-import { changingMembers } from "./circumstances.ts";
+import { changingMembers, halfKnownChanges } from "./circumstances.ts";
 import type { Mutation } from "./mutation.ts";
 
 const proposals = "src/zab/leading/proposals.ts";
@@ -28,6 +28,19 @@ export const memberMutations: readonly Mutation[] = [
         file: "src/zab/configurations.ts",
         find: "return new Voters([this.#active, seen], this.#options.rule);",
         replace: "return new Voters([seen], this.#options.rule);",
+      },
+    ],
+  },
+  {
+    name: "proposal-unheard",
+    defect: "a server that lacks a proposed configuration follows no new voter",
+    seenIn: "this server, found here",
+    override: halfKnownChanges,
+    edits: [
+      {
+        file: "src/zab/election/election.ts",
+        find: "this.#hear(notification.proposedConfig ?? null)",
+        replace: "this.#hear(null)",
       },
     ],
   },
