@@ -271,12 +271,19 @@ describeInBrowser("the tree", () => {
     expect(await selectedRow(page).getAttribute("aria-setsize")).toBe("100000");
     expect((await selectedRow(page).boundingBox())?.y).toBeLessThan(700);
     expect(await page.getByRole("treeitem").count()).toBeLessThan(100);
+    // The answer for the new selection comes after the user has scrolled on.
+    const scrolled = Promise.withResolvers<void>();
+    await page.route("**/api/followRows", async (route) => {
+      if (route.request().postData()?.includes('"selected":"/zookeeper"')) await scrolled.promise;
+      await route.continue();
+    });
     await page.getByRole("tree").press("End");
     await expectText(selectedRow(page), "zookeeper");
     await expectText(page.getByRole("tree"), nameOf(99_999));
     await page.getByRole("tree").evaluate((tree: { scrollTo(x: number, y: number): void }) => {
       tree.scrollTo(0, 20_000 * 30);
     });
+    scrolled.resolve();
     await expectText(page.getByRole("tree"), nameOf(20_000));
     await client.delete(`/many/${nameOf(20_000)}`);
     await expectText(page.getByRole("tree"), /n020000\s+deleted|n019999\s+n020001/u);

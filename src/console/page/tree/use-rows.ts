@@ -47,17 +47,21 @@ export function useRows(
     list.current?.scrollTo({ top: scrolling.reveal(row, list.current.scrollTop) });
   };
   const revealed = useRef("");
+  /** `move` has revealed this row. The user may scroll away before the answer for it comes. */
+  const reached = useRef("");
   const [goal, setGoal] = useState<number | null>(null);
   useLayoutEffect(() => {
     const row = goal === null ? undefined : window?.rows[goal - window.from];
     if (row !== undefined) {
       setGoal(null);
+      reached.current = row.path;
       select(row.path);
     }
     const index = isCurrent && goal === null ? (window?.selected ?? null) : null;
     if (index === null || viewPx === 0 || revealed.current === selected) return;
     revealed.current = selected;
-    reveal(index);
+    if (reached.current !== selected) reveal(index);
+    reached.current = "";
   });
   const move = (rows: number): void => {
     if (window === undefined) return;
