@@ -1,7 +1,7 @@
 /**
  * Keeps the whole records that lie behind a hole in a torn tail. A loss of power leaves such
  * records, and they were never acknowledged. But a disk that later turns a sector into zeros leaves
- * the same bytes. Recovery cannot tell the two apart, so it saves the records and says so.
+ * the same bytes. Recovery cannot tell the two apart, so it saves and reports the records.
  */
 import { messageOf, type Logger } from "../../base/index.ts";
 import { formatHex, payloadZxid } from "../../wire/index.ts";
