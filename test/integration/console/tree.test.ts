@@ -272,7 +272,7 @@ describeInBrowser("the tree", () => {
     expect((await selectedRow(page).boundingBox())?.y).toBeLessThan(700);
     expect(await page.getByRole("treeitem").count()).toBeLessThan(100);
     // The answer for the new selection comes after the user has scrolled on.
-    const scrolled = Promise.withResolvers<void>();
+    const scrolled = Promise.withResolvers<undefined>();
     await page.route("**/api/followRows", async (route) => {
       if (route.request().postData()?.includes('"selected":"/zookeeper"')) await scrolled.promise;
       await route.continue();
@@ -283,7 +283,7 @@ describeInBrowser("the tree", () => {
     await page.getByRole("tree").evaluate((tree: { scrollTo(x: number, y: number): void }) => {
       tree.scrollTo(0, 20_000 * 30);
     });
-    scrolled.resolve();
+    scrolled.resolve(undefined);
     await expectText(page.getByRole("tree"), nameOf(20_000));
     await client.delete(`/many/${nameOf(20_000)}`);
     await expectText(page.getByRole("tree"), /n020000\s+deleted|n019999\s+n020001/u);
