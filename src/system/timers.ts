@@ -6,7 +6,7 @@ import type { Clock } from "../base/index.ts";
 
 /** A clock that can also run callbacks. */
 export interface Timers extends Clock {
-  /** Runs `callback` once after `delayMs`; the returned function cancels it. */
+  /** Runs `callback` once after `delayMs`, which is 0 or more. The returned function cancels it. */
   start(delayMs: number, callback: () => void): () => void;
   /** Runs `callback` once, after the handlers of all promises that are already settled. */
   defer(callback: () => void): void;

@@ -245,3 +245,13 @@ test("the diagnostics channels have requests, watch events, states and errors", 
     { action: "test", error: { code: "noNode" } },
   ]);
 });
+
+test("a stall past the next deadline starts no timer with a negative delay", async () => {
+  const { client, transport, timers } = await connectClient();
+  const { last } = transport;
+  // The process loses the processor while it sends a ping.
+  last.send = () => timers.stall(TIMEOUT_MS);
+  await timers.advance(TIMEOUT_MS);
+  await timers.advance(0);
+  expect([client.state, last.isClosedByClient]).toEqual(["disconnected", true]);
+});

@@ -235,7 +235,8 @@ export class SessionDriver {
     if (this.#timerAtMs <= deadlineMs) return;
     this.#cancelTimer();
     this.#timerAtMs = deadlineMs;
-    this.#cancelTimer = timers.start(Math.ceil(deadlineMs - this.#nowMs()), () => {
+    const leftMs = Math.max(0, Math.ceil(deadlineMs - this.#nowMs()));
+    this.#cancelTimer = timers.start(leftMs, () => {
       // After a pause of the process, timers run before the replies that have come meanwhile.
       timers.defer(() => {
         this.#cancelTimer();

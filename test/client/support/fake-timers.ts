@@ -22,8 +22,9 @@ export class FakeTimers implements Timers {
   }
 
   start(delayMs: number, callback: () => void): () => void {
+    if (!(delayMs >= 0)) throw new RangeError(`A timer got a delay of ${delayMs} ms`);
     this.#order += 1;
-    const entry = { atMs: this.#nowMs + Math.max(0, delayMs), order: this.#order, callback };
+    const entry = { atMs: this.#nowMs + delayMs, order: this.#order, callback };
     this.#entries.add(entry);
     return () => {
       this.#entries.delete(entry);
@@ -48,6 +49,11 @@ export class FakeTimers implements Timers {
     }
   }
 
+  /** Advances the time without firing timers, as in a process that gets no processor. */
+  stall(ms: number): void {
+    this.#nowMs += ms;
+  }
+
   /** Advances the time, and fires the timers that are due, in order. */
   async advance(ms: number): Promise<void> {
     const untilMs = this.#nowMs + ms;
@@ -62,7 +68,7 @@ export class FakeTimers implements Timers {
       due.callback();
       await this.settle();
     }
-    this.#nowMs = untilMs;
+    this.#nowMs = Math.max(this.#nowMs, untilMs);
   }
 }
 
