@@ -54,6 +54,11 @@ export function damagedSnapshotName(snapshot: SnapshotFile): string {
   return `damaged-${snapshotFileName(snapshot.zxid, snapshot.compression)}`;
 }
 
+/** Returns the name under which records behind a hole are kept; `zxid` is the first of them. */
+export function damagedLogName(zxid: bigint): string {
+  return `damaged-${logFileName(zxid)}`;
+}
+
 /** Whether a file was left by an interrupted write of Ensemble or ZooKeeper. */
 export function isLeftover(name: string): boolean {
   if (name.startsWith("unfinished-")) return true;

@@ -5,7 +5,7 @@
  */
 import { messageOf, type Logger } from "../../base/index.ts";
 import { formatHex, payloadZxid } from "../../wire/index.ts";
-import { logFileName } from "../folders/file-names.ts";
+import { damagedLogName } from "../folders/file-names.ts";
 import type { Folder } from "../folders/folder.ts";
 import { UNSYNCED_BYTES_MAX } from "../log/log-damage-format.ts";
 import { readLogFile, type FileWindow } from "../log/log-file-reader.ts";
@@ -30,7 +30,8 @@ export async function keepStrandedRecords(
   );
   const [first] = payloads;
   if (first === undefined) return;
-  const name = `damaged-${logFileName(payloadZxid(first))}`;
+  const firstZxid = payloadZxid(first);
+  const name = damagedLogName(firstZxid);
   let outcome: Record<string, string> = { keptIn: folder.fileOf(name) };
   const { header, encode } = beginLogCopy(folder.keys);
   try {
@@ -44,7 +45,7 @@ export async function keepStrandedRecords(
   logger.error("Transactions behind a hole in the log are dropped", {
     file,
     count: payloads.length,
-    firstZxid: formatHex(payloadZxid(first)),
+    firstZxid: formatHex(firstZxid),
     ...outcome,
   });
 }
