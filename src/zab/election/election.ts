@@ -82,7 +82,7 @@ export class Election {
     return this.#context.configs.voters;
   }
 
-  /** Whether `sid` is one of `#voters`, or a voter of a proposal that this server has heard of. */
+  /** True for the `#voters`, and for the voters of a proposal that this server has heard of. */
   #isKnown(sid: bigint): boolean {
     const { voters, heardVoters } = this.#context.configs;
     return voters.has(sid) || heardVoters?.has(sid) === true;
