@@ -25,7 +25,15 @@ import {
   type EnsembleView,
 } from "./ensemble-view.ts";
 import { outdatedMembers, planReplacement } from "./roll.ts";
-import { COMPONENTS, grow, isOversized, roleOf, wantedSize, whyNotSmaller } from "./scale.ts";
+import {
+  COMPONENTS,
+  grow,
+  isOversized,
+  roleOf,
+  wantedSize,
+  whyNotJoining,
+  whyNotSmaller,
+} from "./scale.ts";
 
 /** The highest id that a voting member can have. */
 const SID_MAX = 99;
@@ -144,6 +152,8 @@ export function planTakeOver(view: EnsembleView): EnsembleStep | null {
   const joining = members
     .filter((sid) => !isCommitted(committed, sid))
     .map((sid) => ({ sid, role: roleOf(sid) }));
+  const [hindrance] = joining.flatMap(({ sid }) => whyNotJoining(view, sid) ?? []);
+  if (hindrance !== undefined) return wait(hindrance);
   const leaving = [...committed.voters, ...committed.observers].filter(
     (sid) => !members.includes(sid),
   );

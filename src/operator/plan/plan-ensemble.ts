@@ -9,7 +9,8 @@
  *    deleted. Nobody may form it if another ensemble is imported.
  * 2. The membership changes only by reconfiguration, on the condition that nothing else changed it.
  *    Either one member changes at a time, or all votes of an imported ensemble at once. A member
- *    has all data before it gets its vote, and loses its vote before its pod and its volume go.
+ *    has all data, on a volume that stays, before it gets its vote. It loses its vote before its
+ *    pod and its volume go.
  * 3. No pod that serves is deleted while another voter is not healthy, or while another pod is
  *    ending.
  * 4. The leader is replaced last, after another member has taken over.

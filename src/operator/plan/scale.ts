@@ -148,8 +148,8 @@ export function planScaling(view: EnsembleView): EnsembleStep | null {
 }
 
 /**
- * Returns a member of a set that has a pod, but not its place in the membership. One that has all
- * data comes first, so that a missing member keeps out no other.
+ * Returns a member of a set that has a pod, but not its place in the membership. One that can join
+ * now comes first, so that a missing member keeps out no other.
  */
 function joiningMember(
   view: EnsembleView,
@@ -161,17 +161,26 @@ function joiningMember(
   const first = lastSid(component, 0, view.observed.recorded.firstSid) + 1;
   const sids = Array.from({ length: size }, (_, index) => first + index);
   const joining = sids.filter((sid) => !there.includes(sid));
-  return (
-    joining.find((sid) => isCaughtUp(view, memberOf(view.observed, sid))) ?? joining[0] ?? null
-  );
+  return joining.find((sid) => whyNotJoining(view, sid) === null) ?? joining[0] ?? null;
+}
+
+/**
+ * Explains why a member cannot join now; null if it can. A voter on a deleted volume would lose its
+ * data with its pod, and a quorum that counts on it would be lost too.
+ */
+export function whyNotJoining(view: EnsembleView, sid: number): string | null {
+  const member = memberOf(view.observed, sid);
+  const name = nameMembers(view, [sid]);
+  if (isVolumeLeaving(member)) return `${name} needs a new volume before it joins the ensemble`;
+  return isCaughtUp(view, member)
+    ? null
+    : `${name} must have all data before it joins the ensemble`;
 }
 
 function admit(view: EnsembleView, sid: number, { version }: Membership): EnsembleStep {
   const name = nameMembers(view, [sid]);
-  if (!isCaughtUp(view, memberOf(view.observed, sid))) {
-    const reason = `${name} must have all data before it joins the ensemble`;
-    return { action: { kind: "wait" }, reason, progress: "Scaling" };
-  }
+  const reason = whyNotJoining(view, sid);
+  if (reason !== null) return { action: { kind: "wait" }, reason, progress: "Scaling" };
   const role = roleOf(sid);
   const action = { kind: "addMember", sid, role, fromVersion: version } as const;
   return { action, reason: `${name} has all data and joins the ensemble`, progress: "Scaling" };

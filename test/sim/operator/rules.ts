@@ -316,6 +316,7 @@ export class Rules {
       const isJoining = joining.some(({ sid }) => sid === member);
       if (!isJoining && !voters.includes(member)) throw new Violation(rule, `${member} lacks`);
       this.#checkData(member);
+      if (isJoining) this.#checkVolume(member);
     }
   }
 
@@ -324,6 +325,12 @@ export class Rules {
       throw new Violation("old servers count on no member", `Member ${sid} would get a vote`);
     }
     this.#checkData(sid);
+    this.#checkVolume(sid);
+  }
+
+  #checkVolume(sid: number): void {
+    if (this.#kube.claims.get(sid)?.state !== "terminating") return;
+    throw new Violation("a new member keeps its volume", `That of member ${sid} is being deleted`);
   }
 
   #checkData(sid: number): void {

@@ -75,3 +75,7 @@ test("a fenced member returns on its volume when another disk is lost before it 
 test("a new authority waits for a pod that is pending when its node is lost", () => {
   expect(run(85_544_208).actions["changeStores"]).toBeGreaterThan(0);
 });
+
+test("a member on a deleted volume gets no vote, so the quorum outlives its pod", () => {
+  expect(run(131_743_479).actions["recordAdopted"]).toBeGreaterThan(0);
+});
