@@ -1,6 +1,7 @@
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.KeeperException;
 import org.apache.zookeeper.WatchedEvent;
@@ -16,6 +17,9 @@ import org.apache.zookeeper.data.ClientInfo;
  * the first failure.
  */
 public final class AccessCheck {
+    /** Also limits the handshake, which takes a cold JVM many seconds on a busy machine. */
+    private static final int SESSION_TIMEOUT_MS = 45_000;
+
     private AccessCheck() {}
 
     public static void main(String[] args) throws Exception {
@@ -24,9 +28,9 @@ public final class AccessCheck {
             System.setProperty(args[i].substring(0, equals), args[i].substring(equals + 1));
         }
         BlockingQueue<WatchedEvent> events = new LinkedBlockingQueue<>();
-        ZooKeeper zk = new ZooKeeper(args[0], 10_000, events::add);
+        ZooKeeper zk = new ZooKeeper(args[0], SESSION_TIMEOUT_MS, events::add);
         try {
-            if (!isConnected(events)) {
+            if (!isConnected(zk, events)) {
                 System.out.println("not connected");
                 System.exit(0);
             }
@@ -45,16 +49,29 @@ public final class AccessCheck {
         System.exit(0);
     }
 
-    /** Prints the states of the connection up to the one that settles it; false when none came. */
-    private static boolean isConnected(BlockingQueue<WatchedEvent> events) throws Exception {
+    /** Prints the states of the connection up to the one that settles it. Silence is no refusal. */
+    private static boolean isConnected(ZooKeeper zk, BlockingQueue<WatchedEvent> events)
+            throws Exception {
         boolean isSasl = System.getProperty("java.security.auth.login.config") != null;
+        if (!isSasl && !isAnswered(zk)) return false;
         for (;;) {
-            WatchedEvent event = events.poll(8, TimeUnit.SECONDS);
-            KeeperState state = event == null ? null : event.getState();
+            WatchedEvent event = events.poll(SESSION_TIMEOUT_MS, TimeUnit.MILLISECONDS);
+            if (event == null) throw new TimeoutException("The server neither accepts nor refuses");
+            KeeperState state = event.getState();
             System.out.println("state " + state);
-            if (state == null || state == KeeperState.AuthFailed) return false;
+            if (state == KeeperState.AuthFailed) return false;
             if (state == KeeperState.SyncConnected && !isSasl) return true;
             if (state != KeeperState.SyncConnected && state != KeeperState.Disconnected) return true;
+        }
+    }
+
+    /** The client has no event for a first connection that fails, but its requests fail too. */
+    private static boolean isAnswered(ZooKeeper zk) throws Exception {
+        try {
+            zk.exists("/", false);
+            return true;
+        } catch (KeeperException.ConnectionLossException e) {
+            return false;
         }
     }
 }
