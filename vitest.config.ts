@@ -31,18 +31,45 @@ const PROOF = [
   "test/integration/memory-cgroups.test.ts",
 ];
 
-/** These take long or install much, so they run at night. Others cover their areas by day. */
-const LONG = [
-  "test/compat/mixed-quorum.test.ts",
-  "test/compat/image-swap.test.ts",
-  "test/compat/rolling-upgrade.test.ts",
-  "test/compat/restore-into.test.ts",
-  "test/compat/tls.test.ts",
-  "test/compat/backup-minio.test.ts",
-  "test/compat/clickhouse-replicas.test.ts",
-  "test/compat/telegraf.test.ts",
-  "test/compat/zookeeper-3-10.test.ts",
-];
+// The next two lists take long or install much, so they run at night. Other files cover their
+// areas by day.
+const LONG_INTEGRATION = [
+  "backup-troubles",
+  "console/{backups,locks,tree}",
+  "member-restore",
+  "mirror-faults",
+  "operator-recovery",
+  "restore-server",
+  "secured-tools",
+  "single-file",
+  "slow-learner",
+  "subtree",
+  "up-edits",
+].map((name) => `test/integration/${name}.test.ts`);
+
+const LONG_COMPAT = [
+  "admin-server",
+  "alerts/{archiver-and-operator,clients,disks,up}",
+  "backup",
+  "backup-minio",
+  "backup-s3",
+  "clickhouse-replicas",
+  "doctor",
+  "figures",
+  "image-swap",
+  "migration-by-reconfig",
+  "mixed-quorum",
+  "mixed-roles",
+  "observer-master",
+  "past-server",
+  "quorum-sasl",
+  "restore-into",
+  "rolling-upgrade",
+  "shared-recipes",
+  "telegraf",
+  "tls",
+  "zookeeper-3-10",
+].map((name) => `test/compat/${name}.test.ts`);
 
 const ZOOKEEPER = ["test/compat/zookeeper-tests.test.ts"];
 const SECURITY = ["test/compat/security/*.test.ts"];
@@ -80,7 +107,12 @@ const USUAL: Record<string, Suite> = {
   sim: { ...base, include: inFolder("sim"), exclude: PROOF },
   smoke: { ...servers, include: SMOKE },
   promises: { ...servers, include: inFolder("promises") },
-  integration: { ...servers, include: inFolder("integration"), exclude: [...PROOF, ...SMOKE] },
+  integration: {
+    ...servers,
+    include: inFolder("integration"),
+    exclude: [...PROOF, ...SMOKE, ...LONG_INTEGRATION],
+  },
+  "integration-long": { ...servers, include: LONG_INTEGRATION },
 };
 
 /** These take part only with `--project`, because they need other programs or many minutes. */
@@ -89,9 +121,9 @@ const ON_REQUEST: Record<string, Suite> = {
   compat: {
     ...servers,
     include: inFolder("compat"),
-    exclude: [...LONG, ...ZOOKEEPER, ...SECURITY],
+    exclude: [...LONG_COMPAT, ...ZOOKEEPER, ...SECURITY],
   },
-  "compat-long": { ...servers, include: LONG },
+  "compat-long": { ...servers, include: LONG_COMPAT },
   zookeeper: { ...servers, include: ZOOKEEPER },
   security: { ...servers, include: SECURITY, maxWorkers: 1, sequence: { groupOrder: 1 } },
   // All files share one cluster, and each installs the operator in its own way.

@@ -1,4 +1,4 @@
-/** Takes over ZooKeeper servers of further set-ups while clients write, and cancels such a move. */
+/** Takes over ZooKeeper servers of several set-ups while clients write, and cancels such a move. */
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { installOperator, removeOperator } from "../support/ensemble-on-cluster.ts";
 import { apply, get, kubectl } from "../support/kubectl.ts";
@@ -50,6 +50,20 @@ async function addPravega(namespace: string): Promise<void> {
 describe.skipIf(!HAS_PODS)("kubectl ensemble adopt", () => {
   beforeAll(() => Promise.all([buildOldImage(), installOperator()]), 2 * PATIENCE_MS);
   afterAll(removeOperator, PATIENCE_MS);
+
+  test("takes over Bitnami's chart with its data, its sessions and its names", async () => {
+    const old = new OldRelease("adopt", 3);
+    await old.install(bitnamiShape(old.namespace, 3));
+    const before = await old.describe("sts,svc,pods,ensembles");
+    const { code, stdout, stderr } = await old.adopt();
+    expect(code).toBe(0);
+    expect(stdout).toContain("name: zk-ensemble");
+    expect(stderr).toContain("The plan for Bitnami's chart");
+    expect((await old.adopt("--apply")).stderr).toContain("add --yes");
+    expect(await old.describe("sts,svc,pods,ensembles")).toEqual(before);
+    await old.takeOver();
+    expect(await old.finish()).toEqual([]);
+  });
 
   test("takes over a standalone server of Bitnami's chart", async () => {
     const old = new OldRelease("adopt-single", 1);
