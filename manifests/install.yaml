@@ -2662,7 +2662,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ensemble-operator
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: kubectl
 spec:
   maxUnavailable: 1
@@ -2679,7 +2679,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ensemble-operator
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: kubectl
 ---
 # For people in any console, also one that the plugin runs. It is not part of view, edit or admin.
@@ -2690,7 +2690,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ensemble-console
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: kubectl
 rules:
 - apiGroups: [ensemble.dev]
@@ -2708,7 +2708,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ensemble-console
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: kubectl
 rules:
 - apiGroups: [ensemble.dev]
@@ -2723,7 +2723,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ensemble-console
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: kubectl
 rules:
 - apiGroups: [ensemble.dev]
@@ -2740,7 +2740,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ensemble-operator
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: kubectl
 rules:
 # Read and watch what is wanted; "patch" is for the finalizer of those whose data is to go too.
@@ -2854,7 +2854,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-view: "true"
     app.kubernetes.io/name: ensemble-operator
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: kubectl
 rules:
 - apiGroups: [ensemble.dev]
@@ -2876,7 +2876,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
     app.kubernetes.io/name: ensemble-operator
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: kubectl
 rules:
 - apiGroups: [ensemble.dev]
@@ -2896,7 +2896,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ensemble-operator
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: kubectl
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: ensemble-operator}
 subjects:
@@ -2915,7 +2915,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ensemble-operator
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: kubectl
 rules:
 - apiGroups: [coordination.k8s.io]
@@ -2934,7 +2934,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ensemble-operator
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: kubectl
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: ensemble-operator-leader-election}
 subjects:
@@ -2950,7 +2950,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ensemble-operator
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: kubectl
 spec:
   selector:
@@ -2967,7 +2967,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ensemble-operator
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: kubectl
 spec:
   replicas: 2
@@ -2980,7 +2980,7 @@ spec:
       labels:
         app.kubernetes.io/name: ensemble-operator
         app.kubernetes.io/instance: ensemble-operator
-        app.kubernetes.io/version: "0.2.0"
+        app.kubernetes.io/version: "0.3.0"
         app.kubernetes.io/managed-by: kubectl
     spec:
       serviceAccountName: ensemble-operator
@@ -3004,7 +3004,7 @@ spec:
                   app.kubernetes.io/instance: ensemble-operator
       containers:
       - name: operator
-        image: "ensemble:0.2.0"
+        image: "ensemble:0.3.0"
         imagePullPolicy: IfNotPresent
         # What it looks after is small and changes rarely: room for much garbage, as servers have
         # it, would be most of its memory.
@@ -3015,7 +3015,7 @@ spec:
         - /opt/ensemble/dist/main/ensemble.js
         args:
         - operator
-        - --image=ensemble:0.2.0
+        - --image=ensemble:0.3.0
         - --log-level=info
         env:
         - name: POD_NAME
@@ -3057,7 +3057,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ensemble-operator
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: kubectl
 spec:
   failurePolicy: Fail
@@ -3080,7 +3080,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ensemble-operator
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: kubectl
 spec:
   # Without the definition there is no Ensemble to ask about, and namespaces can still be deleted.
@@ -3124,7 +3124,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ensemble-operator
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: kubectl
 spec:
   failurePolicy: Fail
@@ -3146,7 +3146,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ensemble-operator
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: kubectl
 spec:
   policyName: ensemble-operator.ensemble-system.ensemble.dev
@@ -3159,7 +3159,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ensemble-operator
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: kubectl
 spec:
   policyName: data.ensemble-operator.ensemble-system.ensemble.dev
@@ -3173,7 +3173,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ensemble-operator
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: kubectl
 spec:
   policyName: definition.ensemble-operator.ensemble-system.ensemble.dev

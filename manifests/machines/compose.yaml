@@ -5,7 +5,7 @@ name: ensemble
 
 services:
   zk1:
-    image: ensemble:0.2.0
+    image: ensemble:0.3.0
     restart: unless-stopped
     ports:
       - "127.0.0.1:2181:2181"
@@ -22,7 +22,7 @@ services:
       - datalog1:/datalog
 
   zk2:
-    image: ensemble:0.2.0
+    image: ensemble:0.3.0
     restart: unless-stopped
     ports:
       - "127.0.0.1:2182:2181"
@@ -36,7 +36,7 @@ services:
       - datalog2:/datalog
 
   zk3:
-    image: ensemble:0.2.0
+    image: ensemble:0.3.0
     restart: unless-stopped
     ports:
       - "127.0.0.1:2183:2181"
