@@ -11,6 +11,9 @@ import type { Server, World } from "./world.ts";
 /** A crash that waits for a disk operation comes within this many operations. */
 const boundaryMax = 12;
 
+/** A step of an aimed fault comes within this many decided transactions. */
+const decisionsMax = 30;
+
 export class Faults {
   readonly #world: World;
   readonly #options: FaultOptions;
@@ -49,6 +52,9 @@ export class Faults {
     this.#every(options.rotEveryMs, () => this.#rot());
     this.#every(options.skewEveryMs ?? 0, () => this.#skew());
     if (options.blackoutInChangeMs !== undefined) this.#awaitChange(options.blackoutInChangeMs);
+    const { diskFaultInLag, leavesLeaderAlone = false } = options;
+    if (diskFaultInLag !== undefined) this.#afterDecisions(() => this.#spoilInLag(diskFaultInLag));
+    if (leavesLeaderAlone) this.#afterDecisions(() => this.#leaveLeaderAlone());
   }
 
   /** Ends all faults, so that every server runs and is reachable. */
@@ -84,6 +90,50 @@ export class Faults {
     scheduler.after(randomInt(random, 1, maxMs), () => {
       this.#disturbed();
       end();
+    });
+  }
+
+  /** Injects `fault` once some more transactions are decided, and all running servers serve. */
+  #afterDecisions(fault: () => void): void {
+    const { history, random, scheduler, servers } = this.#world;
+    const count = history.count + randomInt(random, 1, decisionsMax);
+    const poll = (): void => {
+      if (!this.#isOn) return;
+      const isSettled = servers.every(
+        ({ process, isServing }) => process === undefined || isServing,
+      );
+      if (history.count < count || !isSettled) {
+        scheduler.after(1, poll);
+        return;
+      }
+      this.#disturbed();
+      fault();
+    };
+    poll();
+  }
+
+  #leaveLeaderAlone(): void {
+    for (const server of this.#world.servers) if (!server.isLeading) server.crash(true);
+  }
+
+  /** Leaves a majority running that lacks decided writes, and so must not elect a leader. */
+  #spoilInLag(kind: "wipe" | "rot"): void {
+    const { random, servers } = this.#world;
+    const lagging = this.#anyServer();
+    lagging.crash(true);
+    this.#afterDecisions(() => {
+      if (!this.#maySpoil) return;
+      const others = servers.filter((server) => server !== lagging);
+      for (const server of others) server.crash(true);
+      const victim = others[randomInt(random, 0, others.length)]!;
+      if (kind === "wipe") victim.wipe();
+      this.#spoilt = {
+        server: victim,
+        file: kind === "rot" ? victim.rot("newest-log") : undefined,
+      };
+      for (const server of [lagging, victim]) {
+        this.#later(this.#options.downMaxMs, () => server.start());
+      }
     });
   }
 

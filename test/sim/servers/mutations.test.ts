@@ -4,14 +4,11 @@
  * docs/internals/testing.md.
  */
 import { expect, test } from "vitest";
-import { catchMutation } from "./mutations/catch.ts";
+import { SEEDS_MAX, catchMutation } from "./mutations/catch.ts";
 import { mutations } from "./mutations/mutations.ts";
-
-/** Several times what each defect takes, because every change of the source changes the runs. */
-const seedsMax = 200;
 
 for (const mutation of mutations) {
   test(`it is noticed when ${mutation.defect}`, async () => {
-    expect(await catchMutation(mutation, seedsMax)).toBeDefined();
+    expect(await catchMutation(mutation, SEEDS_MAX)).toBeDefined();
   });
 }

@@ -62,6 +62,14 @@ export interface FaultOptions {
   readonly blackoutInChangeMs?: number;
   /** The digest of a running server's tree changes, under the same condition. @default 0 */
   readonly skewEveryMs?: number;
+  /**
+   * If set, one of three voters goes down and misses writes. Then the other two lose power, and one
+   * of them loses its disk (`wipe`) or a bit of its newest log (`rot`). That one and the one that
+   * lags start again. The only server with all writes stays down until the faults end.
+   */
+  readonly diskFaultInLag?: "wipe" | "rot";
+  /** If true, the first leader loses all other servers until the faults end. @default false */
+  readonly leavesLeaderAlone?: boolean;
 }
 
 /** Changes of the members and hand-overs of the leadership, in the middle of faults. */

@@ -38,7 +38,7 @@ export interface Server {
   /** Removes the server's data, as if it had got a new disk. */
   wipe(): void;
   /** Flips a bit of a log or snapshot, and returns the file. */
-  rot(): SimFile | undefined;
+  rot(where: "any" | "newest-log"): SimFile | undefined;
   /** Changes the digest of the tree, as other data would. Returns false if that cannot be now. */
   skew(): boolean;
   /** Whether the tree in force has a changed digest. */

@@ -65,24 +65,19 @@ export const cutOffLeaders: Partial<SimOptions> = {
   faults: { ...noFaults, leaderBias: 1, partitionEveryMs: 900, giveUpChance: 0.8 },
 };
 
-/**
- * Disks are lost one after the other, while some servers are cut off and lag behind. Machines lose
- * their power at the end of disk operations.
- */
-export const lostDisks: Partial<SimOptions> = {
+/** A server with a lost disk meets one that lags, while the third is down. */
+export const lostDiskInLag: Partial<SimOptions> = {
   ...busy,
-  faultyMs: 20_000,
-  faults: {
-    ...noFaults,
-    leaderBias: 0.4,
-    crashEveryMs: 600,
-    crashAllChance: 0.3,
-    boundaryChance: 1,
-    downMaxMs: 200,
-    partitionEveryMs: 500,
-    partitionMaxMs: 2_000,
-    wipeEveryMs: 300,
-  },
+  faultyMs: 4_000,
+  faults: { ...noFaults, diskFaultInLag: "wipe" },
+};
+
+/** A server with a damaged log meets one that lags, while the third is down. */
+export const rottenLogInLag: Partial<SimOptions> = {
+  ...lostDiskInLag,
+  // A snapshot could make the damaged record needless.
+  snapCount: 100_000,
+  faults: { ...noFaults, diskFaultInLag: "rot" },
 };
 
 /** Bits change on one disk after the other, and snapshots are taken often. */
@@ -227,13 +222,13 @@ export const splitRuns: Partial<SimOptions> = {
   faults: { ...noFaults, linkResetEveryMs: 250 },
 };
 
-/** Servers wait a long time for others, and sessions are short. */
+/** A leader waits a long time for the others, while clients with short sessions leave. */
 export const longWaits: Partial<SimOptions> = {
   ...busy,
   faultyMs: 9_000,
   sessionTimeoutMs: 1_000,
   clientEndEveryMs: 700,
-  faults: { ...noFaults, crashEveryMs: 1_200, downMaxMs: 9_000 },
+  faults: { ...noFaults, leavesLeaderAlone: true },
 };
 
 /** Leaders hand over all the time, while servers and clients lose contact with each other. */

@@ -1,23 +1,25 @@
 /**
  * Plants each defect and finds the first seed that notices it:
  *
- *     npm run sim:defects -- [--only NAME] [--seeds 200] [--threads 2] [--write]
+ *     npm run sim:defects -- [--only NAME] [--seeds 50] [--threads 2] [--rate] [--write]
  *
  * With `--write`, replaces the table in docs/internals/testing.md. Exits with 1 if a defect was not
- * noticed.
+ * noticed. With `--rate`, also counts the seeds that fail with the defect and without it, and exits
+ * with 1 if one fails without it.
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import { parseArgs } from "node:util";
 import { projectRoot } from "../../machine/substitution.ts";
-import { catchMutation, type Catch } from "./catch.ts";
+import { SEEDS_MAX, catchMutation, countFailures, type Catch } from "./catch.ts";
 import type { Mutation } from "./mutation.ts";
 import { mutations } from "./mutations.ts";
 
 const { values } = parseArgs({
   options: {
     only: { type: "string" },
-    seeds: { type: "string", default: "200" },
+    seeds: { type: "string", default: String(SEEDS_MAX) },
     threads: { type: "string", default: "2" },
+    rate: { type: "boolean", default: false },
     write: { type: "boolean", default: false },
   },
 });
@@ -37,7 +39,15 @@ async function work(): Promise<void> {
     found.set(next, caught);
     const outcome = caught === undefined ? "NOT NOTICED" : `seed ${caught.seeds}: ${caught.rule}`;
     console.log(`${next.name}: ${outcome}`);
+    if (values.rate) await printRate(next, Number(values.seeds));
   }
+}
+
+async function printRate(mutation: Mutation, seeds: number): Promise<void> {
+  const planted = await countFailures(mutation, seeds);
+  const intact = await countFailures({ ...mutation, edits: [] }, seeds);
+  console.log(`${mutation.name}: ${planted} of ${seeds} seeds fail with it, ${intact} without it`);
+  if (intact > 0) process.exitCode = 1;
 }
 
 function row(mutation: Mutation): string {
@@ -62,4 +72,4 @@ await Promise.all(Array.from({ length: Number(values.threads) }, work));
 if (values.write && values.only === undefined) writeTable();
 const missed = [...found.values()].filter((caught) => caught === undefined).length;
 console.log(`${found.size - missed} of ${found.size} defects noticed`);
-process.exitCode = missed === 0 ? 0 : 1;
+if (missed > 0) process.exitCode = 1;

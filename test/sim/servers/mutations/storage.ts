@@ -1,11 +1,12 @@
 /** Defects in storage: when data is durable, and how recovery treats it. */
 import {
   losingLeaders,
-  lostDisks,
+  lostDiskInLag,
   powerCuts,
   restless,
   rottenDisks,
   rottenEnds,
+  rottenLogInLag,
   rottenLogs,
 } from "./circumstances.ts";
 import type { Mutation } from "./mutation.ts";
@@ -53,7 +54,7 @@ export const storageMutations: readonly Mutation[] = [
     name: "initialize-comes-back",
     defect: "the file that lets an empty disk vote comes back with a loss of power",
     seenIn: "decision 0008",
-    override: lostDisks,
+    override: lostDiskInLag,
     edits: [
       {
         file: "src/server/load-from-disk.ts",
@@ -168,7 +169,7 @@ export const storageMutations: readonly Mutation[] = [
     name: "damaged-disk-votes",
     defect: "a server votes whose damaged history was moved aside",
     seenIn: "decision 0009",
-    override: rottenDisks,
+    override: rottenLogInLag,
     edits: [
       {
         file: "src/server/replica/load-state.ts",
