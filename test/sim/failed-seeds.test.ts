@@ -1,0 +1,102 @@
+/**
+ * Runs each seed that is known to have failed. When a seed fails, fix the cause and add a line to
+ * the table of its simulator. "False alarm" marks a defect of the simulator itself.
+ *
+ * A change of the source or of a simulator can give a seed another run. So a defect also needs a
+ * test of its own, or a planted defect.
+ */
+import { beforeAll, describe, expect, test } from "vitest";
+import { runSimulation as runArchives } from "./archives/simulation.ts";
+import { runSimulation as runOperator } from "./operator/simulation.ts";
+import { runSeeds } from "./servers/run-seeds.ts";
+import type { RunResult } from "./servers/simulation.ts";
+import { runSimulation as runCore } from "./simulation.ts";
+
+type Row = readonly [seed: number, found: string];
+
+/** What a run of the operator must still contain: a kind of action, or a text in its trace. */
+interface Reaches {
+  readonly action?: keyof ReturnType<typeof runOperator>["actions"];
+  readonly text?: string;
+}
+
+const SERVERS: readonly Row[] = [
+  [422, "the file 'initialize' came back after a loss of power"],
+  [711, "the file 'initialize' came back after a loss of power"],
+  [736, "the file 'initialize' came back after a loss of power"],
+  [805, "the file 'initialize' came back after a loss of power"],
+  [813, "the file 'initialize' came back after a loss of power"],
+  [839, "false alarm: a paused socket lost what it received"],
+  [1245, "false alarm: a transaction was decided that came only in a snapshot"],
+  [1885, "the only voter elected itself before it heard the next voter"],
+  [5011, "a learner got a log with a hole at the end of an epoch"],
+  [6123, "a learner got a log with a hole at the end of an epoch"],
+  [1_798_437_109, "a new voter without a quorum was elected again and again"],
+];
+
+const CORE: readonly Row[] = [
+  [1200, "a voter that had accepted a later epoch stayed out"],
+  [2704, "false alarm: leaders of two epochs counted as a healed ensemble"],
+  [3366, "a voter that had accepted a later epoch stayed out"],
+  [3380, "a voter that had accepted a later epoch stayed out"],
+];
+
+const ARCHIVES: readonly Row[] = [
+  [204, "a folder whose only manifest is damaged"],
+  [4386, "a fast clock in a segment that was written after the next base"],
+  [5765, "a copy that meets a history without a whole manifest"],
+  [51_108_635, "false alarm: a folder lost its only moment, and got another history"],
+  [1_798_291_425, "two bases that an archiver's clock has dated"],
+];
+
+const OPERATOR: readonly (readonly [...Row, reaches?: Reaches])[] = [
+  [3701, "claims were not marked while a roll was stuck"],
+  [3992, "claims were not marked while a roll was stuck"],
+  [9468, "a dead imported server kept the ensemble from shrinking"],
+  [10_455, "a cancelled import never ended while a member did not serve"],
+  [11_238, "claims were not marked while a roll was stuck"],
+  [13_339, "claims were not marked while a roll was stuck"],
+  [38_976, "claims were not marked while the ensemble was paused"],
+  [44_366, "failed hand-overs of a former leadership prevented a new one"],
+  [49_597, "claims were not marked while the ensemble was paused"],
+  [85_544_208, "a new authority did not wait for a pending pod", { action: "changeStores" }],
+  [131_743_479, "a member on a deleted volume got a vote", { action: "recordAdopted" }],
+  [194_139_571, "a fenced member stayed out when a disk was lost", { text: '"reason":"Fenced"' }],
+];
+
+describe("npm run sim --", () => {
+  let results: RunResult[] = [];
+
+  // The seeds share a process, because its start takes longer than a run.
+  beforeAll(async () => {
+    results = await runSeeds({ seeds: SERVERS.map(([seed]) => seed) });
+  });
+
+  test.for(SERVERS)("--seed %i (%s)", ([seed]) => {
+    const result = results.find((one) => one.seed === seed);
+    expect(result).toBeDefined();
+    expect(result?.failure).toBeUndefined();
+  });
+});
+
+describe("npm run sim:core --", () => {
+  test.for(CORE)("--seed %i (%s)", ([seed]) => {
+    expect(runCore({ seed }).committed).toBeGreaterThan(0);
+  });
+});
+
+describe("npm run sim:archives --", () => {
+  test.for(ARCHIVES)("--seed %i (%s)", async ([seed]) => {
+    expect(Object.keys(await runArchives(seed))).toContain("archive");
+  });
+});
+
+describe("npm run sim:operator --", () => {
+  test.for(OPERATOR)("--seed %i (%s)", ([seed, , { action, text } = {}]) => {
+    const lines: string[] = [];
+    // The run throws if a rule is broken, or if the ensemble does not reach its spec.
+    const { actions } = runOperator({ seed, print: (line) => lines.push(line) });
+    if (action !== undefined) expect(actions[action]).toBeGreaterThan(0);
+    if (text !== undefined) expect(lines).toContainEqual(expect.stringContaining(text));
+  });
+});
