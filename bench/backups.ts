@@ -2,7 +2,7 @@
  * Measures backups of a large ensemble: how long a base, its check and a restore take, with the
  * highest memory of each command, and how much an archiver slows down writes.
  *
- *     npm run bench:backups -- [--nodes 1e6] [--value-bytes 100] [--rounds 5]
+ *     npm run bench -- backups [--nodes 1e6] [--value-bytes 100] [--rounds 5]
  */
 import { spawn } from "node:child_process";
 import { once } from "node:events";

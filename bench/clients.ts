@@ -3,7 +3,7 @@
  * and writes with one and with 100 requests in flight, and the memory of 10,000 watches. All use one
  * server, in turn, each in a process of its own. Prints medians.
  *
- *     npm run bench:clients -- [--rounds 5] [--seconds 1]
+ *     npm run bench -- clients [--rounds 5] [--seconds 1]
  */
 import { globSync } from "node:fs";
 import path from "node:path";

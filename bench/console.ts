@@ -2,7 +2,7 @@
  * Measures the console in Chromium on loopback: the first paint, the size of the scripts, the
  * frames while 10,000 values change each second, and a node with a million children.
  *
- *     npm run bench:console
+ *     npm run bench -- console
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { gzipSync } from "node:zlib";

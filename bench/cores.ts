@@ -1,6 +1,8 @@
 /**
  * Measures one server with no, one and two workers for clients, beside ZooKeeper. Then it prints
  * the bounds for more cores that follow from the measured processor time.
+ *
+ *     npm run bench -- cores [--seconds 1] [--connections 64]
  */
 import path from "node:path";
 import { parseArgs } from "node:util";

@@ -16,7 +16,7 @@ import { formatCount, parseNumber } from "./numbers.ts";
 import { SideName, startSide, type Side } from "./side.ts";
 import { openWorkspace } from "./workspace.ts";
 
-const USAGE = `npm run bench:failover-sessions -- [options]
+const USAGE = `npm run bench -- failover-sessions [options]
   --sessions N       sessions to open (10000)
   --rounds N         leaders to kill (3)
   --timeout-ms N     session timeout (30000)

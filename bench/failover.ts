@@ -17,7 +17,7 @@ import { parseSides } from "./run-options.ts";
 import { startSide, type Side, type SideName } from "./side.ts";
 import { openWorkspace } from "./workspace.ts";
 
-const USAGE = `npm run bench:failover -- [options]
+const USAGE = `npm run bench -- failover [options]
   --side ours|apache|both   (ours)
   --by kill|stop            how the leader ends (kill)
   --rounds N                leaders to end (10)

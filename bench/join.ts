@@ -4,7 +4,7 @@
  * the leader must send a snapshot, and restarts the follower. Prints the leader's resident memory
  * before, the peaks of both servers until the follower serves, and how long that took.
  *
- *     npm run bench:join -- [--nodes 1e6] [--value-bytes 100]
+ *     npm run bench -- join [--nodes 1e6] [--value-bytes 100]
  */
 import { writeFileSync } from "node:fs";
 import { parseArgs } from "node:util";

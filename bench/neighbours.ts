@@ -3,7 +3,7 @@
  * server, without and with a limit. The cases alternate, and the figures are medians of the rounds.
  * The noisy client has a thread of its own.
  *
- *     npm run bench:neighbours [--rounds 5] [--seconds 1]
+ *     npm run bench -- neighbours [--rounds 5] [--seconds 1]
  */
 import { createHash } from "node:crypto";
 import { once } from "node:events";

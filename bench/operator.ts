@@ -6,7 +6,7 @@
  * find the API server as in a pod, or by a kubeconfig as on a developer's machine, which takes more
  * memory.
  *
- *     npm run bench:operator -- [--ensembles 100] [--minutes 5] [--runs 3] [--access kubeconfig]
+ *     npm run bench -- operator [--ensembles 100] [--minutes 5] [--runs 3] [--access kubeconfig]
  */
 import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";

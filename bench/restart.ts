@@ -2,7 +2,7 @@
  * Measures the disk work of a server with a large tree: the time from the start of its process
  * until it serves, and the latency of a client's writes with and without a snapshot beside them.
  *
- *     npm run bench:restart -- [--nodes 1000000] [--bytes 100] [--method gz|snappy]
+ *     npm run bench -- restart [--nodes 1000000] [--bytes 100] [--method gz|snappy]
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";

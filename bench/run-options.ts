@@ -42,7 +42,7 @@ export interface RunOptions {
 const ROW_NAMES = ROWS.map(({ name }) => name);
 
 /** Text for `--help`. */
-export const RUN_USAGE = `npm run bench -- [options]
+export const RUN_USAGE = `npm run bench -- [rows] [options]
   --rows NAME,…          ${ROW_NAMES.join(", ")} (all)
   --quick                the guard: fails if a row with targets costs more CPU than recorded
   --record               write the ratios of CPU to the guard's baseline

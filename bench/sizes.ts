@@ -3,6 +3,8 @@
  * of all nodes holds up another client. By default it runs three servers in turn: with values of
  * 100 bytes, with values of 1 KiB, and with a single directory. `--value-bytes` or `--directories`
  * chooses one tree instead.
+ *
+ *     npm run bench -- sizes [--nodes 1e6] [--value-bytes N] [--directories N] [--sessions 10000]
  */
 import { once } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";

@@ -2,6 +2,8 @@
  * Measures the cost of TLS: the servers' processor time per request, with TLS for clients and
  * between servers, and without any. Two ensembles of three take the same load in turn. The exit
  * code is 1 if the median ratio of reads or of writes is above the goal.
+ *
+ *     npm run bench -- tls [--rounds 3] [--seconds 4] [--connections 33] [--pipeline 16]
  */
 import path from "node:path";
 import { parseArgs } from "node:util";

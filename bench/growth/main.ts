@@ -21,7 +21,7 @@ import type { Curve, Point } from "./verdict.ts";
 
 const NAMES = AXES.map(({ name }) => name);
 
-const USAGE = `npm run bench:growth -- [options]
+const USAGE = `npm run bench -- growth [options]
   --axes NAME,…     ${NAMES.join(", ")} (all)
   --up-to N         leave out larger sizes
   --set KEY=VALUE   a line of zoo.cfg; may be repeated
@@ -105,7 +105,7 @@ function print({ label, sizes }: Axis, curves: readonly Curve[]): void {
 
 process.exit(
   await main().catch((error: unknown) => {
-    console.error(`bench:growth: ${(error as Error).message}`);
+    console.error(`growth: ${(error as Error).message}`);
     return 1;
   }),
 );
