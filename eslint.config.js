@@ -237,12 +237,21 @@ export default defineConfig(
       "no-restricted-syntax": ["error", ...SYNTAX_EVERYWHERE.slice(1)],
       "no-restricted-imports": [
         "error",
-        { paths: [{ name: "vitest", importNames: ["it"], message: "Use 'test'." }] },
+        {
+          paths: [
+            { name: "vitest", importNames: ["it"], message: "Use 'test'." },
+            {
+              name: "fast-check",
+              message: "Use support/seeded-fast-check.ts, which fixes the seed.",
+            },
+          ],
+        },
       ],
       // expect.any() and its kin are `any` by design.
       "@typescript-eslint/no-unsafe-assignment": "off",
     },
   },
+  { files: ["test/support/seeded-fast-check.ts"], rules: { "no-restricted-imports": "off" } },
   { files: ["*.config.ts", "*.config.js"], rules: { "no-restricted-syntax": "off" } },
   {
     // Outside the TypeScript project: linted without types.

@@ -1,11 +1,10 @@
 /**
- * The test suites, one Vitest project each. docs/internals/testing.md says what they check, and
- * which of them `npm test`, `.ci/run` and `.ci/nightly` run.
+ * The test suites, one Vitest project each. docs/internals/testing.md says what they check.
+ * `.ci/run` and `.ci/slices.sh` say when each file runs.
  */
 
 import { availableParallelism } from "node:os";
 import { defineConfig, type TestProjectInlineConfiguration } from "vitest/config";
-import { IS_NIGHTLY } from "./test/support/nightly.ts";
 import { SumReporter } from "./test/support/runner/reporter.ts";
 
 type Suite = NonNullable<TestProjectInlineConfiguration["test"]>;
@@ -31,45 +30,11 @@ const PROOF = [
   "test/integration/memory-cgroups.test.ts",
 ];
 
-// The next two lists take long or install much, so they run at night. Other files cover their
-// areas by day.
-const LONG_INTEGRATION = [
-  "backup-troubles",
-  "console/{backups,locks,tree}",
-  "member-restore",
-  "mirror-faults",
-  "operator-recovery",
-  "restore-server",
-  "secured-tools",
-  "single-file",
-  "slow-learner",
-  "subtree",
-  "up-edits",
-].map((name) => `test/integration/${name}.test.ts`);
-
-const LONG_COMPAT = [
-  "admin-server",
-  "alerts/{archiver-and-operator,clients,disks,up}",
-  "backup",
-  "backup-minio",
-  "backup-s3",
-  "clickhouse-replicas",
-  "doctor",
-  "figures",
-  "image-swap",
-  "migration-by-reconfig",
-  "mixed-quorum",
-  "mixed-roles",
-  "observer-master",
-  "past-server",
-  "quorum-sasl",
-  "restore-into",
-  "rolling-upgrade",
-  "shared-recipes",
-  "telegraf",
-  "tls",
-  "zookeeper-3-10",
-].map((name) => `test/compat/${name}.test.ts`);
+/** These look for work that grows faster than its input, and test the benchmark. */
+const COSTS = [
+  "test/{fuzz/slow-inputs,long-input,proportional-cost}.test.ts",
+  "test/bench/*.test.ts",
+];
 
 const ZOOKEEPER = ["test/compat/zookeeper-tests.test.ts"];
 const SECURITY = ["test/compat/security/*.test.ts"];
@@ -101,7 +66,7 @@ const USUAL: Record<string, Suite> = {
   unit: {
     ...base,
     include: ["test/**/*.test.ts"],
-    exclude: ["test/{integration,promises,sim,compat,cluster}/**"],
+    exclude: ["test/{integration,promises,sim,compat,cluster}/**", ...COSTS],
     isolate: false,
   },
   sim: { ...base, include: inFolder("sim"), exclude: PROOF },
@@ -110,9 +75,9 @@ const USUAL: Record<string, Suite> = {
   integration: {
     ...servers,
     include: inFolder("integration"),
-    exclude: [...PROOF, ...SMOKE, ...LONG_INTEGRATION],
+    exclude: [...PROOF, ...SMOKE],
   },
-  "integration-long": { ...servers, include: LONG_INTEGRATION },
+  costs: { ...base, include: COSTS },
 };
 
 /** These take part only with `--project`, because they need other programs or many minutes. */
@@ -121,16 +86,14 @@ const ON_REQUEST: Record<string, Suite> = {
   compat: {
     ...servers,
     include: inFolder("compat"),
-    exclude: [...LONG_COMPAT, ...ZOOKEEPER, ...SECURITY],
+    exclude: [...ZOOKEEPER, ...SECURITY],
   },
-  "compat-long": { ...servers, include: LONG_COMPAT },
   zookeeper: { ...servers, include: ZOOKEEPER },
   security: { ...servers, include: SECURITY, maxWorkers: 1, sequence: { groupOrder: 1 } },
   // All files share one cluster, and each installs the operator in its own way.
   cluster: {
     ...servers,
     include: inFolder("cluster"),
-    exclude: IS_NIGHTLY ? [] : inFolder("cluster/nightly"),
     globalSetup: [...servers.globalSetup, "test/cluster/support/global-setup.ts"],
     setupFiles: [...servers.setupFiles, "test/cluster/support/watch-pod-logs.ts"],
     testTimeout: 10 * MINUTE_MS,
@@ -139,8 +102,10 @@ const ON_REQUEST: Record<string, Suite> = {
   },
 };
 
+export const SUITES = { ...USUAL, ...ON_REQUEST };
+
 const isAnyNamed = process.argv.some((word) => word.startsWith("--project"));
-const suites = isAnyNamed ? { ...USUAL, ...ON_REQUEST } : USUAL;
+const suites = isAnyNamed ? SUITES : USUAL;
 
 export default defineConfig({
   test: {

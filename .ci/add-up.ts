@@ -1,7 +1,7 @@
 /**
  * Adds up the results of a CI run. A run with any problem must never show zero failures. So these
- * count as failures too: a suite without a report, a skipped test, and a command that failed
- * although no test did. Pure: `.ci/sum.ts` reads the files and prints.
+ * count as failures too: a suite or a named file without a report, a skipped test, and a command
+ * that failed although no test did. Pure: `.ci/sum.ts` reads the files and prints.
  */
 
 /** A command of the run, its exit code, and the suites whose reports it should have written. */
@@ -61,8 +61,13 @@ function addUpStep(step: Step, reports: Reports, excused: readonly string[]): To
     files
       .filter((file) => excused.includes(file.name) === areExcused)
       .flatMap((file) => file.skipped.map((test) => `${file.name}: ${test}`));
+  const named = command.split(" ").filter((word) => word.endsWith(".test.ts"));
+  const missing = [
+    ...suites.filter((suite) => !reports.has(suite)),
+    ...named.filter((path) => !files.some((file) => file.name === path)),
+  ];
   const failures = [
-    ...suites.filter((suite) => !reports.has(suite)).map((suite) => `DID NOT RUN: ${suite}`),
+    ...missing.map((what) => `DID NOT RUN: ${what}`),
     ...files.flatMap((file) => file.failures.map((test) => `FAILED ${file.name}: ${test}`)),
     ...skips(false).map((test) => `DID NOT RUN: ${test}`),
   ];

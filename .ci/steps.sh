@@ -1,9 +1,9 @@
 # shellcheck shell=bash
 # Runs and records the steps of `run` and `nightly`, which source this file.
-# "set -e" is left out on purpose: a failing step is counted, and the next one still runs.
+# "set -e" is left out on purpose: a run with a failing step still prints its sum.
 # ENSEMBLE_CACHE  folder that keeps downloads between runs (~/.cache/ensemble)
 # ENSEMBLE_SKIP   names of steps to switch off, and test files that may skip tests; with commas
-# ENSEMBLE_ONLY   names of steps to run; all others but "install" are switched off
+# ENSEMBLE_ONLY   names of the steps of the gate to run
 set -uo pipefail
 script=$(realpath "$0")
 cd "$(dirname "$script")/.." || exit 1
@@ -22,100 +22,122 @@ give_up() {
 
 # Checks the names that the caller has given, so that a misspelt one is no surprise an hour later.
 read_choice() {
-  local name names
-  names=$(sed -nE 's/^ *step ([a-z0-9.-]+) .*/\1/p' "$script" | xargs)
+  local name
+  choices=$*
   IFS=', ' read -ra skipped <<<"${ENSEMBLE_SKIP-}"
   IFS=', ' read -ra only <<<"${ENSEMBLE_ONLY-}"
   for name in "${skipped[@]}"; do
-    [[ " $names " == *" $name "* || ($name == test/*.test.ts && -f $name) ]] ||
-      give_up "ENSEMBLE_SKIP has '$name': expected the path of a test file, or one of: $names"
+    [[ " $choices " == *" $name "* || ($name == test/*.test.ts && -f $name) ]] ||
+      give_up "ENSEMBLE_SKIP has '$name': expected the path of a test file, or one of: $choices"
   done
   for name in "${only[@]}"; do
-    [[ " $names " == *" $name "* ]] || give_up "ENSEMBLE_ONLY has '$name': expected one of: $names"
+    [[ " $choices " == *" $name "* ]] || give_up "ENSEMBLE_ONLY has '$name': expected one of: $choices"
   done
-  for name in $names; do ! is_on "$name" || return 0; done
+  for name in $choices; do ! is_on "$name" || return 0; done
   give_up "ENSEMBLE_SKIP and ENSEMBLE_ONLY leave no step to run"
 }
 
+# A step that is not among the choices is always on.
 is_on() {
-  [[ " ${skipped[*]} " != *" $1 "* ]] &&
-    [[ ${#only[@]} == 0 || $1 == install || " ${only[*]} " == *" $1 "* ]]
+  [[ " $choices " != *" $1 "* ]] ||
+    [[ " ${skipped[*]} " != *" $1 "* && (${#only[@]} == 0 || " ${only[*]} " == *" $1 "*) ]]
 }
 
-# step NAME SUITES MINUTES COMMAND...: runs the command, and records the result for the sum.
-# SUITES are those that must report, with commas, or "-". MINUTES only end a step that hangs.
-# The output is printed at the end of the step, because steps run side by side.
+# Lists the commit, and the files of the checkout and of the build with the time of their last change
+list_checkout() {
+  git rev-parse HEAD 2>/dev/null
+  find . \( -name .git -o -name node_modules -o -path ./data -o -name sbom.cdx.json \
+    -o -path "./${rebuilds:-.git}" \) -prune -o -type f -printf '%p %T@\n' | sort
+}
+
+# note_step NAME CODE SECONDS SUITES COMMAND
+note_step() { printf '%s\t%s\t%d\t%s\t%s\n' "$@" >>"$reports/steps.tsv"; }
+
+sum() { node_modules/.bin/node .ci/sum.ts "$reports" "$@"; }
+
+# step NAME SUITES MINUTES COMMAND...: runs the command, and notes the result for the sum.
+# SUITES are those that must report, with commas, or "-". The step also fails if it takes more than
+# MINUTES, skips a test, or changes the checkout outside the folder in `rebuilds`.
+# The output is printed at the end of the step, because steps can run side by side.
 step() {
-  local name=$1 suites=$2 minutes=$3 code=off from=$SECONDS folder=$reports/$1
+  local name=$1 suites=$2 minutes=$3 code from=$SECONDS folder=$reports/$1
   shift 3
-  if is_on "$name"; then
-    mkdir -p "$folder"
-    echo "=== $name begins after $SECONDS s; its output grows in $folder/output"
-    ENSEMBLE_REPORT_DIR=$folder timeout --kill-after=60 "${minutes}m" "$@" >"$folder/output" 2>&1 9<&- &
-    echo $! >"$folder/pid"
-    wait $!
-    code=$?
-    rm "$folder/pid"
-    ((code != 124)) || loud "$name took more than $minutes minutes" >>"$folder/output"
-    printf '\n=== %s ended with %d after %d s\n' "$name" "$code" $((SECONDS - from)) >>"$folder/output"
-    flock "$reports" cat <(printf '\n=== %s: %s\n' "$name" "$*") "$folder/output"
+  if ! is_on "$name"; then
+    note_step "$name" off 0 - -
+    return
   fi
-  printf '%s\t%s\t%d\t%s\t%s\n' "$name" "$code" $((SECONDS - from)) "$suites" "$*" >>"$reports/steps.tsv"
-  [[ $code == 0 || $code == off ]]
+  mkdir -p "$folder"
+  list_checkout >"$folder/checkout"
+  echo "=== $name begins after $SECONDS s; its output grows in $folder/output"
+  ENSEMBLE_REPORT_DIR=$folder timeout --kill-after=60 "${minutes}m" "$@" >"$folder/output" 2>&1 9<&- &
+  echo $! >"$folder/pid"
+  wait $!
+  code=$?
+  wait_for_group $!
+  rm "$folder/pid"
+  {
+    ((code != 124)) || loud "$name took more than $minutes minutes"
+    if ! list_checkout | diff "$folder/checkout" -; then
+      loud "The checkout has changed during $name"
+      code=1
+    fi
+    printf '\n=== %s ended with %d after %d s\n' "$name" "$code" $((SECONDS - from))
+  } >>"$folder/output"
+  flock "$reports" cat <(printf '\n=== %s: %s\n' "$name" "$*") "$folder/output"
+  note_step "$name" "$code" $((SECONDS - from)) "$suites" "$*"
+  ((code == 0)) && sum --step "$name" "${skipped[@]}" >/dev/null
 }
 
-# lane FUNCTION: runs the function's steps beside those that follow. `wait` waits for all lanes.
-lane() {
-  "$1" &
-  lanes+=($!)
+# Gives a step's processes a minute to clean up. After a signal, npm ends before its children do.
+wait_for_group() {
+  local end=$((SECONDS + 60))
+  while ((SECONDS < end)) && pgrep --pgroup "$1" --runstates D,R,S >/dev/null; do sleep 0.2; done
+  kill -KILL -- "-$1" 2>/dev/null
 }
 
-# Ends the lanes and the running steps. `timeout` passes the signal on to a step's processes.
-cancel() {
-  local file running
-  mapfile -t running < <(find "$reports" -name pid)
-  kill "${lanes[@]}" 2>/dev/null
-  for file in "${running[@]}"; do kill "$(cat "$file")" 2>/dev/null; done
+# Ends the running steps. `timeout` passes the signal on to a step's processes.
+stop_steps() {
+  local file name running
+  mapfile -t running < <(find "$reports" -maxdepth 2 -name pid)
+  { jobs -p && cat /dev/null "${running[@]}"; } | uniq | xargs -r kill 2>/dev/null
   for file in "${running[@]}"; do
-    timeout 70 tail --pid="$(cat "$file")" -f /dev/null
-    printf '\n=== %s was cancelled\n' "$(basename "${file%/pid}")"
+    name=$(basename "${file%/pid}")
+    wait_for_group "$(cat "$file")"
+    printf '\n=== %s was cancelled\n' "$name"
     cat "${file%/pid}/output"
   done
-  give_up "The run was cancelled"
 }
 
-# Lists the files of the checkout and of the build, each with the time of its last change
-list_checkout() {
-  find . \( -name .git -o -name node_modules -o -path ./data -o -name sbom.cdx.json \) -prune \
-    -o -type f -printf '%p %T@\n' | sort
-}
-
-# Prepares the run, and installs the npm packages
+# begin CHOICE...: prepares a run whose caller can switch these steps off
 begin() {
-  read_choice
+  local name
+  read_choice "$@"
   # A second run would replace the packages under the first.
   exec 9<.
   flock --nonblock 9 || give_up "Another run uses $PWD: wait for its end, or use another clone"
   mkdir -p "$ENSEMBLE_CACHE" || give_up "Cannot create ENSEMBLE_CACHE, $ENSEMBLE_CACHE"
   reports=$(mktemp -d) || give_up "Cannot create a temporary folder"
-  lanes=()
   trap 'rm -rf "$reports"' EXIT
-  trap cancel INT TERM HUP
-  step install - 15 npm ci --no-audit --no-fund || give_up "npm ci failed: no suite ran"
-  list_checkout >"$reports/checkout"
+  trap 'stop_steps; give_up "The run was cancelled"' INT TERM HUP
+  # A variable that is left in the caller's shell must not choose other seeds, sizes or programs.
+  for name in "${!ENSEMBLE_@}" CLUSTER_KUBERNETES; do
+    [[ $name == ENSEMBLE_CACHE || $name == ENSEMBLE_CHROMIUM ]] || unset "$name"
+  done
 }
 
-# Notes the checkout as the tests have left it
-end_tests() {
-  list_checkout >"$reports/checkout-now"
+is_installed() { cmp --quiet package-lock.json node_modules/.installed-lock.json; }
+
+install_npm_packages() {
+  rebuilds=dist step install - 15 npm ci --no-audit --no-fund || give_up "npm ci failed: no suite ran"
+  cp package-lock.json node_modules/.installed-lock.json
 }
+
+# The base image gets the Node.js of the tests.
+build_cluster() { step cluster-build - 60 npm exec --call test/cluster/kubernetes/build.sh; }
 
 # Prints the slowest files and the sum, and exits
 finish() {
-  [[ -e $reports/checkout-now ]] || end_tests
-  only=()
-  step unchanged - 1 diff "$reports/checkout" "$reports/checkout-now"
   echo "The run took $((SECONDS / 60)) min $((SECONDS % 60)) s"
-  node_modules/.bin/node .ci/sum.ts "$reports" "${skipped[@]}"
+  sum "${skipped[@]}"
   exit
 }

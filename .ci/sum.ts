@@ -1,17 +1,22 @@
 /**
- * Prints the result of a CI run: `node .ci/sum.ts FOLDER [EXCUSED FILE...]`. `steps.sh` has written
- * the folder. Its `steps.tsv` has a line for each step, and a subfolder of the step's name has the
- * reports of its suites. The last line printed is always "N passed, N failed". The exit code is 1
- * if anything failed or did not run.
+ * Prints the result of a CI run: `node .ci/sum.ts FOLDER [--step NAME] [EXCUSED FILE...]`.
+ * `steps.sh` has written the folder. Its `steps.tsv` has a line for each step, and a subfolder of
+ * the step's name has the reports of its suites. The last line printed is always
+ * "N passed, N failed". The exit code is 1 if anything failed or did not run.
  */
 
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync, globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { parseArgs } from "node:util";
 import { addUp, listSlowest, type FileReport, type Step } from "./add-up.ts";
 
 const SLOWEST = 20;
 
-const [folder, ...excused] = process.argv.slice(2);
+const { values, positionals } = parseArgs({
+  options: { step: { type: "string" } },
+  allowPositionals: true,
+});
+const [folder, ...excused] = positionals;
 if (folder === undefined) throw new Error("Cannot add up: name the folder of the reports");
 
 const steps = readFileSync(join(folder, "steps.tsv"), "utf8")
@@ -19,14 +24,19 @@ const steps = readFileSync(join(folder, "steps.tsv"), "utf8")
   .filter((line) => line !== "")
   .map((line): Step => {
     const [name = "", exitCode = "", seconds = "", suites = "", command = ""] = line.split("\t");
+    const wanted = suites === "-" ? [] : suites.split(",").map((suite) => join(name, suite));
+    const found = globSync(`${name}/*.json`, { cwd: folder }).map((file) =>
+      file.replace(/\.json$/u, ""),
+    );
     return {
       name,
       command,
       exitCode: exitCode === "off" ? null : Number(exitCode),
       seconds: Number(seconds),
-      suites: suites === "-" ? [] : suites.split(",").map((suite) => join(name, suite)),
+      suites: [...new Set([...wanted, ...found])],
     };
-  });
+  })
+  .filter(({ name }) => name === (values.step ?? name));
 
 const reports = new Map<string, FileReport[]>();
 for (const suite of steps.flatMap((step) => step.suites)) {
@@ -36,8 +46,7 @@ for (const suite of steps.flatMap((step) => step.suites)) {
 
 const total = addUp(steps, reports, excused);
 const slowest = listSlowest(reports, SLOWEST);
-console.log(
-  ["", `The ${slowest.length} slowest files:`, ...slowest, "", ...total.lines].join("\n"),
-);
+if (slowest.length > 0) console.log(["", "The slowest files:", ...slowest].join("\n"));
+console.log(["", ...total.lines].join("\n"));
 console.log(`${total.passed} passed, ${total.failed} failed`);
 process.exitCode = total.failed === 0 ? 0 : 1;

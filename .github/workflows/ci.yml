@@ -17,4 +17,4 @@ jobs:
     uses: ./.github/workflows/debian.yml
     with:
       commands: .ci/run
-      minutes: 120
+      minutes: 90

@@ -1,18 +1,39 @@
-# What takes too long for each change.
+# Runs each slice of .ci/slices.sh as a job of its own.
 name: Nightly
 on:
   schedule:
     - cron: "17 1 * * *"
   workflow_dispatch:
+  workflow_call:
 
 permissions:
   contents: read
 
-concurrency: nightly
+concurrency: nightly-${{ github.ref }}
 
 jobs:
-  nightly:
+  table:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 5
+    outputs:
+      slices: ${{ steps.read.outputs.slices }}
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - id: read
+        shell: bash
+        run: |
+          slices=$(.ci/nightly --names | jq --raw-input --null-input --compact-output '[inputs]')
+          echo "slices=$slices" >>"$GITHUB_OUTPUT"
+
+  slice:
+    needs: table
+    strategy:
+      fail-fast: false
+      matrix:
+        slice: ${{ fromJSON(needs.table.outputs.slices) }}
     uses: ./.github/workflows/debian.yml
     with:
-      commands: .ci/nightly
-      minutes: 360
+      commands: .ci/nightly ${{ matrix.slice }}
+      minutes: 60

@@ -15,7 +15,10 @@ jobs:
     uses: ./.github/workflows/debian.yml
     with:
       commands: .ci/run
-      minutes: 120
+      minutes: 90
+
+  slices:
+    uses: ./.github/workflows/nightly.yml
 
   build:
     uses: ./.github/workflows/debian.yml
@@ -23,17 +26,17 @@ jobs:
       commands: |
         tag=v$(node -p 'require("./package.json").version')
         [[ $GITHUB_REF_NAME == "$tag" ]] || { echo "Expected the tag $tag" >&2; exit 1; }
-        .ci/packages
+        .ci/packages --nightly
         npm ci --no-audit --no-fund
         npm run release -- /tmp/release --image "ghcr.io/${GITHUB_REPOSITORY,,}" \
           --download-url "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/releases/download/$tag"
-        ENSEMBLE_NIGHTLY=1 ENSEMBLE_RELEASE=/tmp/release npm run test:cluster -- nightly/release
+        ENSEMBLE_RELEASE=/tmp/release npm run test:cluster -- cluster/release
       minutes: 90
       keep: /tmp/release
 
   # The only job that may write. It runs no code of the project or its dependencies.
   publish:
-    needs: [ci, build]
+    needs: [ci, slices, build]
     runs-on: ubuntu-24.04
     timeout-minutes: 20
     permissions:

@@ -1,4 +1,4 @@
-/** The parts of `npm run release` that need no build. `cluster/nightly` installs a whole release. */
+/** The parts of `npm run release` that need no build. `cluster/release` installs a whole release. */
 import { mkdirSync, readFileSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { load } from "js-yaml";

@@ -23,6 +23,14 @@ test("addUp() counts a suite without a report as a failure", () => {
   expect(addUp(steps, unit({}))).toMatchObject({ passed: 2, failed: 1 });
 });
 
+test("addUp() counts a file that the command names and that has no report as a failure", () => {
+  const steps = [{ ...step, command: "vitest run x.test.ts gone.test.ts" }];
+  expect(addUp(steps, unit({})).lines).toEqual([
+    "test: 2 passed, 1 failed, in 9 s",
+    "  DID NOT RUN: gone.test.ts",
+  ]);
+});
+
 test("addUp() counts a skipped test as a failure, unless the caller has named its file", () => {
   const reports = unit({ skipped: ["needs root"] });
   expect(addUp([step], reports, ["other.test.ts"])).toMatchObject({ passed: 2, failed: 1 });

@@ -3,10 +3,8 @@
  * all the time. Acknowledged writes and sessions survive every event. A table shows how long writes
  * paused at each event.
  */
-import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { eventually } from "./support/eventually.ts";
-import { IS_NIGHTLY } from "../support/nightly.ts";
 import { allowedBy, callsOf, isForAliases, isForBackups } from "./support/audit.ts";
 import { withoutDns } from "./support/cluster-dns.ts";
 import {
@@ -18,27 +16,13 @@ import {
 } from "./support/ensemble-on-cluster.ts";
 import { apply, get, kubectl, must, run } from "./support/kubectl.ts";
 import { NODES } from "./support/nodes.ts";
+import { rollImage } from "./support/roll-image.ts";
 import { UnderLoad } from "./support/under-load.ts";
 import { HAS_PODS } from "./support/which-cluster.ts";
 import { NEXT_VERSION, VERSION } from "./support/versions.ts";
 
 const NAMESPACE = "life";
 const ALL = ["demo-0", "demo-1", "demo-2"];
-
-/** The version of the operator's image, and another version of the same program. */
-
-/** Rolls between the two versions and back: each new version with the number of its roll. */
-const ROLLS = (IS_NIGHTLY ? [1, 2, 3, 4, 5] : [1]).map(
-  (count): [version: string, count: number] => [count % 2 === 1 ? NEXT_VERSION : VERSION, count],
-);
-
-const ROLL = "roll to another image";
-
-const FORMING_MS_MAX = 30_000;
-const ROLL_GAP_MS_MAX = 1000;
-/** Milliseconds without any event, to measure the write gaps that the machine itself causes. */
-const REST_MS = 15_000;
-const STEP_MS_MAX = 40_000;
 
 /** Timeout for steps that have no target of their own; the machine may be busy. */
 const PATIENCE_MS = 120_000;
@@ -139,7 +123,6 @@ interface LeaseSeen {
 
 describe.skipIf(!HAS_PODS)("An ensemble", () => {
   let startedMs: number;
-  let formingMs: number;
 
   beforeAll(async () => {
     startedMs = Date.now();
@@ -158,9 +141,7 @@ describe.skipIf(!HAS_PODS)("An ensemble", () => {
   afterAll(removeOperator, PATIENCE_MS);
 
   test("forms with three members", async () => {
-    const fromMs = performance.now();
     await scale(3);
-    formingMs = performance.now() - fromMs;
     load = await UnderLoad.start(ensemble.connectString);
     expect(await ensemble.pods()).toHaveLength(3);
   });
@@ -181,52 +162,9 @@ describe.skipIf(!HAS_PODS)("An ensemble", () => {
     expect(await ensemble.pods()).toHaveLength(replicas);
   });
 
-  test.each(ROLLS)("updates to another image, the leader last: %s, %s", async (version) => {
-    const leader = await ensemble.leader();
-    const before = await podNamed(leader);
-    const order: string[] = [];
-    await load.during(ROLL, async () => {
-      await ensemble.want({ ...BASE, replicas: 3, version });
-      await eventually(
-        "all pods are replaced",
-        async () => {
-          for (const { metadata, spec } of await ensemble.pods()) {
-            const isNew = spec.containers[0]?.image.endsWith(`:${version}`) === true;
-            if (isNew && !order.includes(metadata.name)) order.push(metadata.name);
-          }
-          return order.length === 3;
-        },
-        PATIENCE_MS,
-      );
-      await ensemble.whenReady(PATIENCE_MS);
-    });
-    expect(order.at(-1)).toBe(leader);
-    expect((await podNamed(leader)).metadata.uid).not.toBe(before.metadata.uid);
+  test("updates to another image, the leader last", async () => {
+    await rollImage(ensemble, load, { ...BASE, replicas: 3, version: NEXT_VERSION });
   });
-
-  // Durations mean something only on an idle machine.
-  if (IS_NIGHTLY) {
-    test("formed within 30 s", () => {
-      expect(formingMs).toBeLessThan(FORMING_MS_MAX);
-    });
-
-    test("scaled to 5 members within 40 s", () => {
-      const steps = load.rows.filter(
-        ({ event, tookMs }) => event === "scale to 5" && tookMs > STEP_MS_MAX,
-      );
-      expect(steps).toEqual([]);
-    });
-
-    test("paused writes for less than a second in the median image update", async () => {
-      const rest = await load.during("nothing, for comparison", () => sleep(REST_MS));
-      const gaps = load.rows
-        .filter(({ event }) => event === ROLL)
-        .map(({ totalMs, tookMs }) => totalMs - (rest.totalMs * tookMs) / rest.tookMs)
-        .sort((one, other) => one - other);
-      expect(gaps).toHaveLength(ROLLS.length);
-      expect(gaps[Math.floor(gaps.length / 2)]).toBeLessThan(ROLL_GAP_MS_MAX);
-    });
-  }
 
   test("applies a setting that requires a restart", async () => {
     await load.during("roll for a setting", async () => {

@@ -1,46 +1,30 @@
 /**
  * An ensemble with a member on each of three nodes, behind its NetworkPolicy. The leader's node is
  * drained, dies, and is cut off. Each time, clients write and check their acknowledged writes.
- * Then members are replaced on lost nodes, and moved.
  */
-import { chmodSync, mkdirSync } from "node:fs";
-import path from "node:path";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { IS_NIGHTLY } from "../support/nightly.ts";
-import { BackupObjects } from "./support/backup-objects.ts";
-import {
-  EnsembleOnCluster,
-  installOperator,
-  removeOperator,
-  type PodSeen,
-} from "./support/ensemble-on-cluster.ts";
-import { CLUSTER_HOME, apply, get, kubectl, run } from "./support/kubectl.ts";
+import { describe, expect, test } from "vitest";
+import type { PodSeen } from "./support/ensemble-on-cluster.ts";
+import { kubectl } from "./support/kubectl.ts";
 import {
   NODES,
   cutOffNode,
   drainNode,
   killNode,
-  muteNode,
   repairNode,
   whenNodeIsReady,
 } from "./support/nodes.ts";
+import {
+  NAMESPACE,
+  PATIENCE_MS,
+  ensemble,
+  podNamed,
+  useEnsemble,
+} from "./support/on-three-nodes.ts";
 import { UnderLoad } from "./support/under-load.ts";
 import { HAS_PODS } from "./support/which-cluster.ts";
 import { IMAGE } from "./support/versions.ts";
 
-const NAMESPACE = "nodes";
-const PATIENCE_MS = 180_000;
 const PATIENCE = { timeout: PATIENCE_MS, interval: 500 };
-
-const SPEC = {
-  storage: { size: "100Mi" },
-  config: { tickTime: 500 },
-  resources: { requests: { cpu: "10m", memory: "64Mi" } },
-  podTemplate: { terminationGracePeriodSeconds: 10 },
-};
-
-const ensemble = new EnsembleOnCluster(NAMESPACE, "demo");
-const backups = new BackupObjects(NAMESPACE);
 
 /** Prints whether the address in its arguments accepts a connection. */
 const KNOCK = `net.connect(+process.argv[2],process.argv[1]).setTimeout(3000)
@@ -51,10 +35,6 @@ const\tend=(text)=>{console.log(text);process.exit()}`;
 async function knock(from: string, to: PodSeen, port: number): Promise<string> {
   const command = `node -e ${KNOCK} ${to.status.podIP} ${port}`;
   return (await kubectl(`exec ${from} -n ${NAMESPACE} -- ${command}`)).trim();
-}
-
-async function podNamed(name: string): Promise<PodSeen | undefined> {
-  return (await ensemble.pods()).find(({ metadata }) => metadata.name === name);
 }
 
 /**
@@ -84,80 +64,10 @@ async function troubleLeader(root: string, trouble: (node: string) => Promise<vo
   return { before, after: (await podNamed(leader))! };
 }
 
-const plugin = (line: string) => run("kubectl", ["ensemble", "-n", NAMESPACE, ...line.split(" ")]);
-
-/**
- * Gives the leader's node a trouble under load, until its member serves on another node. Then it
- * runs `meanwhile` with the old pod, repairs the node, and moves a member back to it.
- */
-async function replaceLeader(
-  root: string,
-  trouble: (node: string) => Promise<void>,
-  meanwhile: (old: PodSeen) => Promise<void>,
-): Promise<void> {
-  await ensemble.want({ ...SPEC, placement: { replaceAfterSeconds: 10 } });
-  await ensemble.whenReady(PATIENCE_MS);
-  const load = await UnderLoad.start(ensemble.connectString, { root });
-  const old = (await podNamed(await ensemble.leader()))!;
-  const [name, node] = [old.metadata.name, old.spec.nodeName!];
-  await load.during(`${root}: the member is replaced`, async () => {
-    await trouble(node);
-    const message = await ensemble.whenReason("Degraded", "NodeLost", PATIENCE_MS);
-    expect(message).toContain(`Node ${node} is lost, with member ${name}`);
-    await ensemble.whenReady(PATIENCE_MS);
-  });
-  expect((await podNamed(name))?.spec.nodeName).not.toBe(node);
-  await meanwhile(old);
-  await load.during(`${root}: the node is back`, () => repairNode(node));
-  const { stdout } = await plugin("status");
-  console.log(stdout);
-  expect(stdout).toMatch(/^WELL .* The loss of node node-\d stops the service/u);
-  const advice = /kubectl ensemble (move .*)/u.exec(stdout)?.[1] ?? "";
-  await load.during(`${root}: a member is moved`, async () => {
-    const moved = await plugin(`${advice} --timeout 3m`);
-    console.log(moved.stderr);
-    expect(moved).toMatchObject({
-      code: 0,
-      stdout: expect.stringContaining(`serves on ${node}`) as string,
-    });
-    await ensemble.whenReason("FaultTolerant", "SpreadOverZones", PATIENCE_MS);
-  });
-  console.log(load.format());
-  expect(await load.finish()).toEqual([]);
-}
-
-/** Creates a store on a folder that all nodes share, as with ReadWriteMany. */
-async function createSharedStore(): Promise<void> {
-  const folder = path.join(CLUSTER_HOME, "run/volumes/shared");
-  mkdirSync(folder, { recursive: true });
-  chmodSync(folder, 0o777);
-  const metadata = { name: "shared", namespace: NAMESPACE };
-  const common = { accessModes: ["ReadWriteMany"], storageClassName: "" };
-  const size = { storage: "1Gi" };
-  const volume = { ...common, capacity: size, hostPath: { path: folder } };
-  const claim = { ...common, resources: { requests: size } };
-  await apply(
-    { apiVersion: "v1", kind: "PersistentVolume", metadata: { name: "shared" }, spec: volume },
-    { apiVersion: "v1", kind: "PersistentVolumeClaim", metadata, spec: claim },
-  );
-  await backups.apply("EnsembleBackupStore", "shared", { volume: { claimName: "shared" } });
-}
-
 const restartsOf = ({ status }: PodSeen) => status.containerStatuses?.[0]?.restartCount ?? NaN;
 
 describe.skipIf(!HAS_PODS)("On three nodes", () => {
-  beforeAll(async () => {
-    await installOperator();
-    await apply({ apiVersion: "v1", kind: "Namespace", metadata: { name: NAMESPACE } });
-    await ensemble.want(SPEC);
-    await ensemble.whenReady(PATIENCE_MS);
-  });
-
-  afterAll(async () => {
-    await kubectl(`delete namespace ${NAMESPACE} --timeout=110s`);
-    await kubectl("delete persistentvolume shared --ignore-not-found");
-    await removeOperator();
-  });
+  useEnsemble();
 
   test("each member has its own node and zone", async () => {
     const pods = await ensemble.pods();
@@ -210,58 +120,4 @@ describe.skipIf(!HAS_PODS)("On three nodes", () => {
     expect(after.metadata.uid).toBe(before.metadata.uid);
     expect(restartsOf(after)).toBe(restartsOf(before));
   });
-
-  if (IS_NIGHTLY) {
-    test("a member that is cut off is replaced, and its node returns", async () => {
-      await replaceLeader("/replaced", cutOffNode, async (old) => {
-        const fences = await ensemble.events("PodFenced");
-        expect(fences.join()).toContain(old.metadata.uid);
-      });
-    });
-  }
-
-  test("a replaced member that still runs and is reached stays out", async () => {
-    await ensemble.admitTests();
-    await replaceLeader("/muted", muteNode, async ({ status }) => {
-      const answer = await fetch(`http://${status.podIP}:8080/readyz`);
-      expect(await answer.text()).toContain("fenced");
-    });
-  });
-
-  if (IS_NIGHTLY) {
-    test("a member whose Node was deleted gets a volume elsewhere", async () => {
-      const remove = async (node: string): Promise<void> => {
-        await killNode(node);
-        await kubectl(`delete node ${node}`);
-      };
-      await replaceLeader("/deleted", remove, async ({ metadata }) => {
-        expect((await ensemble.events("PodFenced")).join()).toContain(metadata.uid);
-      });
-    });
-
-    test("archiver, backup and restore go on when their node dies", async () => {
-      await ensemble.want(SPEC);
-      await createSharedStore();
-      const spec = { ensemble: "demo", store: "shared" };
-      await backups.apply("EnsembleBackupSchedule", "shared", spec);
-      await backups.whenPhase("ensemblebackupschedule shared", "Archiving");
-      const { items } = await get<{ items: PodSeen[] }>(
-        `pods -n ${NAMESPACE} -l app.kubernetes.io/instance=shared-archiver`,
-      );
-      const node = items[0]!.spec.nodeName!;
-      await killNode(node);
-      const killedMs = performance.now();
-      await backups.whenPhase(
-        "ensemblebackupschedule shared",
-        "NotArchiving",
-        `Node ${node} is lost`,
-      );
-      await backups.apply("EnsembleBackup", "shared", spec);
-      await backups.whenPhase("ensemblebackupschedule shared", "Archiving");
-      console.log(`Archiving again after ${Math.round(performance.now() - killedMs)} ms`);
-      await backups.whenPhase("ensemblebackup shared", "Complete");
-      await backups.apply("EnsembleRestore", "shared", spec);
-      await backups.whenPhase("ensemblerestore shared", "AwaitsConsent");
-    });
-  }
 });

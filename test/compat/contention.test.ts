@@ -3,14 +3,14 @@
  * gives other faults. The seed fixes the faults, but not the moments at which they strike.
  */
 import { expect, test } from "vitest";
-import { IS_NIGHTLY } from "../support/nightly.ts";
+import { numberIn } from "../support/number-in.ts";
 import { runContention } from "./contention/contention.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
 import { recipePrograms } from "./support/recipe-peer.ts";
 
-const SEED = Number(process.env["ENSEMBLE_SEED"] ?? 1);
-const FAULTS = IS_NIGHTLY ? 120 : 5;
-const timeout = (IS_NIGHTLY ? 25 : 10) * 60_000;
+const SEED = numberIn("ENSEMBLE_SEED", 1);
+const FAULTS = 120;
+const timeout = 25 * 60_000;
 
 await describeWithPeers("Recipes under random faults", Object.values(recipePrograms), () => {
   test(`keep their promises in ${FAULTS} faults of seed ${SEED}`, { timeout }, async () => {
@@ -21,7 +21,6 @@ await describeWithPeers("Recipes under random faults", Object.values(recipeProgr
   });
 
   // The question must reach the holder before its wrong lease ends, which a busy machine may miss.
-  if (!IS_NIGHTLY) return;
   test("a lease that is twice too long is found", { timeout }, async () => {
     const defect = new URL("contention/long-lease.ts", import.meta.url).href;
     const env = { NODE_OPTIONS: `--import=${defect}` };

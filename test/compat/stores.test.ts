@@ -16,7 +16,6 @@ import { TestAuthority, type Credentials } from "../support/certificates.ts";
 import { startStock } from "../support/ensemble/presets.ts";
 import { installApacheZooKeeper } from "../support/installs/apache-zookeeper.ts";
 import { requireTools } from "../support/installs/missing-tools.ts";
-import { IS_NIGHTLY } from "../support/nightly.ts";
 import { findFreePorts } from "../support/processes/ports.ts";
 import { runCommand } from "../support/processes/run-command.ts";
 import { installJavaCompiler, startJavaProgram } from "./support/java-program.ts";
@@ -40,14 +39,10 @@ const STORES = {
 /** The key store, the trust store, the certificate that is shown, and who is admitted. */
 const CASES = [
   ["both.p12", "both.p12", "server", "alice pinned"],
-  ...(IS_NIGHTLY
-    ? [
-        ["both.jks", "both.jks", "server", "alice pinned"],
-        ["early.p12", "team.jks", "server", "teammate"],
-        ["named.p12", "chained.p12", "balancer", "colleague dialler teammate"],
-        ["server.pem", "alice.pem", "server", "alice"],
-      ]
-    : []),
+  ["both.jks", "both.jks", "server", "alice pinned"],
+  ["early.p12", "team.jks", "server", "teammate"],
+  ["named.p12", "chained.p12", "balancer", "colleague dialler teammate"],
+  ["server.pem", "alice.pem", "server", "alice"],
 ];
 const CLIENTS = ["alice", "colleague", "dialler", "pinned", "teammate"];
 

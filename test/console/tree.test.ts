@@ -1,12 +1,11 @@
 /** The arithmetic of the tree's rows, and the way of a value through the editor. */
-import fc from "fast-check";
 import { expect, test } from "vitest";
 import { auditName } from "../../src/console/ensemble-context.ts";
 import { ROW_PX, Scrolling } from "../../src/console/page/tree/scrolling.ts";
 import { previewOf, toBytes, toValue } from "../../src/console/tree/node-value.ts";
 import { Unfolded } from "../../src/console/tree/unfolded.ts";
 import { joinPath } from "../../src/wire/index.ts";
-import "../support/seeded-fast-check.ts";
+import { fc } from "../support/seeded-fast-check.ts";
 
 const name = fc.constantFrom("a", "a-", "b", "B", "ä");
 const path = fc.array(name, { maxLength: 3 }).map((names) => `/${names.join("/")}`);

@@ -1,5 +1,4 @@
 /** The conclusions of `status`, from answers as servers give them. */
-import fc from "fast-check";
 import { expect, test } from "vitest";
 import { failure, type FailureCode, type Member } from "../../src/admin/member.ts";
 import { parseMembership, parseMntr, parseSrvr } from "../../src/admin/parse-words.ts";
@@ -8,6 +7,7 @@ import { evaluateStatus } from "../../src/diagnose/status/evaluate-status.ts";
 import type { Probe } from "../../src/diagnose/status/gather-status.ts";
 import { failuresToStop } from "../../src/diagnose/status/quorum-margin.ts";
 import { Voters, bitCount } from "../../src/zab/quorum.ts";
+import { fc } from "../support/seeded-fast-check.ts";
 
 const lines = (count: number): string[] =>
   Array.from({ length: count }, (_, at) => `server.${at + 1}=zk${at + 1}:2888:3888;2181`);

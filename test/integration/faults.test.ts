@@ -6,14 +6,13 @@ import { spawn } from "node:child_process";
 import { text } from "node:stream/consumers";
 import { fileURLToPath } from "node:url";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { IS_NIGHTLY } from "../support/nightly.ts";
 
 const program = fileURLToPath(new URL("./faults/main.ts", import.meta.url));
 
 describe("Servers under kills, freezes, partitions, full disks and changes of members", () => {
   test.each([
     ["three", "--servers 3 --seed 11 --minutes 0.8"],
-    ...(IS_NIGHTLY ? [["five", "--servers 5 --seed 12 --minutes 0.8"] as const] : []),
+    ["five", "--servers 5 --seed 12 --minutes 0.8"],
     ["three on loopback", "--loopback --seed 13 --minutes 0.3"],
   ])("keep their guarantees to clients: %s", async (_who, options) => {
     const { code, output } = await run(options.split(" "));

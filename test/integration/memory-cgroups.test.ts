@@ -1,4 +1,4 @@
-/** Three servers under a limit that the kernel enforces. It takes minutes, so it runs at night. */
+/** Three servers under a limit that the kernel enforces. */
 import { expect, onTestFinished, test } from "vitest";
 import { askFourLetterWord } from "../support/clients/four-letter-word.ts";
 import { describeUnless } from "../support/describe-unless.ts";

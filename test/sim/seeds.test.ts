@@ -4,11 +4,11 @@
  * the build has time for: `npm run sim:core -- --count 5000`.
  */
 import { expect, test } from "vitest";
-import { IS_NIGHTLY } from "../support/nightly.ts";
+import { blocksOfSeeds } from "./blocks-of-seeds.ts";
 import { runSimulation } from "./simulation.ts";
 
 const seedsPerTest = 100;
-const firstSeeds = IS_NIGHTLY ? [1, 101, 201, 301, 401, 501] : [1];
+const firstSeeds = blocksOfSeeds(seedsPerTest);
 
 for (const first of firstSeeds) {
   test(`seeds ${first} to ${first + seedsPerTest - 1} keep all promises`, () => {

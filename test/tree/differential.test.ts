@@ -10,7 +10,7 @@ import { JuteWriter, OpCode, SnapshotBodyDecoder, TxnView } from "../../src/wire
 import { WireError, decodeTxn, encodeSnapshotBody, writeTxn } from "../../src/wire/index.ts";
 import { isKeeperWrite } from "../../src/wire/index.ts";
 import { addBusyParent } from "../support/busy-parent.ts";
-import { IS_NIGHTLY } from "../support/nightly.ts";
+import { numberIn } from "../support/number-in.ts";
 import { DataTree as ReferenceTree } from "./reference/data-tree.ts";
 import { Preparer as ReferencePreparer } from "./reference/prepare.ts";
 import { replyError, writeTxnReply } from "./reference/txn-reply.ts";
@@ -19,7 +19,7 @@ import { describeTree } from "./support/leader-rig.ts";
 import { RandomRequests } from "./support/random-requests.ts";
 import { bodyOfReply } from "./support/results.ts";
 
-const STEPS = IS_NIGHTLY ? 6000 : 800;
+const STEPS = numberIn("ENSEMBLE_TREE_STEPS", 800);
 /** The reference has no reply for an operation of ClickHouse Keeper that a replay finds done. */
 const REMOVAL = Buffer.from("8000fffe", "hex");
 const writer = new JuteWriter();

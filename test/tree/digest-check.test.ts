@@ -2,7 +2,6 @@
  * The logs of a leader that lets counters wrap around in its predictions, as ZooKeeper's does, are
  * accepted from any snapshot on. Other differences are still found.
  */
-import fc from "fast-check";
 import { expect, test } from "vitest";
 import { CHILD_COUNTER_MAX, DIGEST_VERSION, DataTree, TreeRecovery } from "../../src/tree/index.ts";
 import { STAT_ROW_BYTES, StatRow } from "../../src/tree/nodes/stat-row.ts";
@@ -18,6 +17,7 @@ import {
 } from "../../src/wire/index.ts";
 import type { DecodedTxn, SingleTxn, Txn } from "../../src/wire/index.ts";
 import { addBusyParent } from "../support/busy-parent.ts";
+import { fc } from "../support/seeded-fast-check.ts";
 
 const START = makeZxid(31_000_000, 2 ** 31);
 const PARENTS = ["/a", "/b", "/calm"];

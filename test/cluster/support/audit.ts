@@ -63,7 +63,7 @@ export function isForBackups(call: string): boolean {
   return /\/(ensemblebackup\w*|ensemblerestores|deployments|jobs)(\/\w+)?$/u.test(call);
 }
 
-/** Whether a call is only needed for the names of former pods, which `nightly/adopt` tests. */
+/** Whether a call is only needed for the names of former pods, which `adopt.test.ts` tests. */
 export function isForAliases(call: string): boolean {
   return call.endsWith("/endpointslices");
 }

@@ -3,14 +3,15 @@
  * multiplies the number of rounds.
  */
 import { randomInt, seededRandom, type Random } from "../../../src/base/index.ts";
+import { numberIn } from "../../support/number-in.ts";
 import { pick } from "../../support/random/random-choices.ts";
 import { findSteepCost, usedMs } from "./cost.ts";
 
 /** Returns a copy with up to three edits. It always differs from the original. */
 export type Damage = (bytes: Buffer) => Buffer;
 
-const SEED = numberIn("ENSEMBLE_FUZZ_SEED");
-const FACTOR = numberIn("ENSEMBLE_FUZZ_FACTOR");
+const SEED = numberIn("ENSEMBLE_FUZZ_SEED", 1);
+const FACTOR = numberIn("ENSEMBLE_FUZZ_FACTOR", 1);
 
 /** The options of a test that calls `fuzz`. */
 export const FUZZING = { timeout: 300_000 * FACTOR };
@@ -110,10 +111,4 @@ function edited(random: Random, bytes: Buffer): Buffer {
     return replace(patch.length, patch);
   }
   return pick(random, [replace(bytes.length), replace(piece.length), replace(0, piece)]);
-}
-
-function numberIn(variable: string): number {
-  const text = process.env[variable] ?? "1";
-  if (/^[1-9]\d{0,3}$/u.test(text)) return Number(text);
-  throw new RangeError(`${variable}: expected a number from 1 to 9999, found '${text}'`);
 }

@@ -2,7 +2,6 @@
  * The steps of `adopt statefulset/NAME`, on a model of a cluster. Commands look and act at
  * different moments, so each may act on what is no longer true.
  */
-import fc from "fast-check";
 import { expect, test } from "vitest";
 import type { Move } from "../../../src/operator/adopt/stateful-set/move-record.ts";
 import { endWithoutRecord, nextStep } from "../../../src/operator/adopt/stateful-set/next-step.ts";
@@ -11,6 +10,7 @@ import type {
   MoveState,
   MoveStep,
 } from "../../../src/operator/adopt/stateful-set/next-step.ts";
+import { fc } from "../../support/seeded-fast-check.ts";
 
 const MOVE: Move = {
   ...{ stage: "Joining", setUp: "a model", name: "new", spec: {}, policies: {}, replicas: 3 },

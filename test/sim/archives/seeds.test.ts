@@ -3,12 +3,12 @@
  * `npm run sim:archives -- --count 10000`.
  */
 import { expect, test } from "vitest";
-import { IS_NIGHTLY } from "../../support/nightly.ts";
+import { numberIn } from "../../support/number-in.ts";
 import { edited } from "../machine/substitution.ts";
 import { defects } from "./defects.ts";
 import { runSimulation } from "./simulation.ts";
 
-const SEEDS = IS_NIGHTLY ? 100 : 20;
+const SEEDS = numberIn("ENSEMBLE_SEEDS", 20);
 
 test("each read of a moment equals the model, or lacks something that it needs", async () => {
   const steps = new Set<string>();

@@ -4,12 +4,12 @@
  * than the build has time for: `npm run sim:operator -- --count 100000`.
  */
 import { expect, test } from "vitest";
-import { IS_NIGHTLY } from "../../support/nightly.ts";
+import { blocksOfSeeds } from "../blocks-of-seeds.ts";
 import { Violation } from "../violation.ts";
 import { runSimulation, type RunResult } from "./simulation.ts";
 
 const SEEDS_PER_TEST = 250;
-const FIRST_SEEDS = IS_NIGHTLY ? [1, 251, 501, 751] : [1];
+const FIRST_SEEDS = blocksOfSeeds(SEEDS_PER_TEST);
 
 function run(seed: number): RunResult {
   try {

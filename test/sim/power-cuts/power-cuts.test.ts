@@ -1,18 +1,17 @@
 /**
- * Tests a server's disk with power cuts of busy servers, more than 10,000 at night, and with
+ * Tests a server's disk with more than 10,000 power cuts of busy servers, and with
  * defects that must be caught. For more cuts: `npm run power-cuts -- --cuts 100000`.
  */
 import { describe, expect, test } from "vitest";
-import { IS_NIGHTLY } from "../../support/nightly.ts";
 import { defects } from "./defects.ts";
 import { PowerCutFailure, cutPower } from "./power-cuts.ts";
 import type { Defect } from "./server-life.ts";
 import { workloads } from "./workloads.ts";
 
-const cutsPerWorkload = IS_NIGHTLY ? 1700 : 500;
+const cutsPerWorkload = 1700;
 
 /** A start with keys takes longer. */
-const cutsWithKeys = IS_NIGHTLY ? 400 : 150;
+const cutsWithKeys = 400;
 
 describe("A server whose power is cut", () => {
   test.each(workloads)("keeps its promises: $name (etcd#13766)", async (workload) => {

@@ -4,15 +4,15 @@
  * has time for: `npm run sim -- --seeds 100000`.
  */
 import { expect, test } from "vitest";
-import { IS_NIGHTLY } from "../../support/nightly.ts";
+import { numberIn } from "../../support/number-in.ts";
+import { blocksOfSeeds } from "../blocks-of-seeds.ts";
 import { edited } from "../machine/substitution.ts";
-import { expiringOwners, halfKnownChanges } from "./mutations/circumstances.ts";
 import { mutations } from "./mutations/mutations.ts";
 import { optionsOf } from "./options.ts";
 import { runSeeds } from "./run-seeds.ts";
 import type { RunResult } from "./simulation.ts";
 
-const [blocks, seedsPerBlock] = IS_NIGHTLY ? [10, 200] : [1, 50];
+const seedsPerBlock = Math.min(numberIn("ENSEMBLE_SEEDS", 50), 200);
 
 /** Runs a block of seeds in two processes, because the build has two cores. */
 async function runBlock(first: number): Promise<RunResult[]> {
@@ -27,8 +27,7 @@ function describeFailure({ seed, failure }: RunResult): string {
   return `seed ${seed}: ${failure?.message}\n  ${repeat}\n  ${JSON.stringify(optionsOf(seed))}`;
 }
 
-for (let block = 0; block < blocks; block++) {
-  const first = block * seedsPerBlock + 1;
+for (const first of blocksOfSeeds(seedsPerBlock)) {
   test(`seeds ${first} to ${first + seedsPerBlock - 1} keep all promises`, async () => {
     const results = await runBlock(first);
     const failed = results.filter(({ failure }) => failure !== undefined);
@@ -44,25 +43,6 @@ for (let block = 0; block < blocks; block++) {
     expect(sum(({ expired }) => expired)).toBeGreaterThan(seedsPerBlock / 5);
   });
 }
-
-test("no watch is lost when connections break while sessions with ephemeral nodes expire", async () => {
-  const seeds = Array.from({ length: IS_NIGHTLY ? 20 : 4 }, (_, index) => index + 1);
-  const results = await Promise.all(
-    [1, 3].map((voters) => runSeeds({ seeds, override: { ...expiringOwners, voters } })),
-  );
-  expect(results.flat().flatMap(({ failure }) => failure?.message ?? [])).toEqual([]);
-  const expired = results.flat().reduce((sum, result) => sum + result.expired, 0);
-  expect(expired).toBeGreaterThan(seeds.length * 25);
-});
-
-test("a leader is found after a blackout in the middle of a change of the voters", async () => {
-  const seeds = Array.from({ length: IS_NIGHTLY ? 150 : 8 }, (_, index) => index + 1);
-  const results = await Promise.all(
-    [3, 4].map((voters) => runSeeds({ seeds, override: { ...halfKnownChanges, voters } })),
-  );
-  expect(results.flat().flatMap(({ failure }) => failure?.message ?? [])).toEqual([]);
-  expect(results.flat().filter(({ epochs }) => epochs > 1).length).toBeGreaterThan(seeds.length);
-});
 
 test("the same seed repeats a run exactly, and another seed gives a different run", async () => {
   const [first, again, other] = await runSeeds({ seeds: [12, 12, 8] });

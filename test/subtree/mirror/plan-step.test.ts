@@ -1,8 +1,8 @@
 /** The steps by which a copy gets other data and another ACL. */
-import fc from "fast-check";
 import { expect, test } from "vitest";
 import { isSameAcl, planStep, type SeenNode } from "../../../src/subtree/mirror/plan-step.ts";
 import { Perms, type Acl, type Stat } from "../../../src/wire/index.ts";
+import { fc } from "../../support/seeded-fast-check.ts";
 
 const users = ["ann", "bob", "anyone"];
 const ids = users.map((id) => ({ scheme: id === "anyone" ? "world" : "sasl", id }));
@@ -37,5 +37,5 @@ test("three steps suffice, and none shows data to somebody who may not read it",
     expect(String(copy.data)).toBe("new");
     expect(isSameAcl(copy.acl, after)).toBe(true);
   });
-  fc.assert(property, { numRuns: 2000, seed: 1 });
+  fc.assert(property, { numRuns: 2000 });
 });

@@ -1,4 +1,4 @@
-// cert-manager for the tests. It is a module of its own, because only the nightly run needs it.
+// cert-manager for the tests. It is a module of its own, because only one slice needs it.
 module cert-manager
 
 go 1.24.0

@@ -2,7 +2,6 @@
  * Situations for property tests: an ensemble at rest, with a few things changed at once. Most
  * dangerous situations are close to rest. In those far from it, the planner waits.
  */
-import fc from "fast-check";
 import type {
   EnsembleObserved,
   EnsembleWanted,
@@ -11,6 +10,7 @@ import type {
 } from "../../../../src/operator/plan/index.ts";
 import { atRest, importedServers, joined, report, wanted } from "./observations.ts";
 import type { ObservedPod, ObservedReport } from "./observations.ts";
+import { fc } from "../../../support/seeded-fast-check.ts";
 
 export interface Situation {
   readonly wanted: EnsembleWanted;

@@ -7,20 +7,20 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import type { EnsembleClient } from "../../../src/client/index.ts";
-import { parseKeys } from "../../../src/storage/index.ts";
-import { TestKdc, requireKdc } from "../../compat/support/kdc.ts";
-import { kerberosConfig, memberJaas } from "../../support/quorum-jaas.ts";
-import { connect } from "../../support/strict-client.ts";
-import { BackupObjects } from "../support/backup-objects.ts";
-import { CLUSTER_ADDRESS, clusterTransport } from "../support/cluster-transport.ts";
+import type { EnsembleClient } from "../../src/client/index.ts";
+import { parseKeys } from "../../src/storage/index.ts";
+import { TestKdc, requireKdc } from "../compat/support/kdc.ts";
+import { kerberosConfig, memberJaas } from "../support/quorum-jaas.ts";
+import { connect } from "../support/strict-client.ts";
+import { BackupObjects } from "./support/backup-objects.ts";
+import { CLUSTER_ADDRESS, clusterTransport } from "./support/cluster-transport.ts";
 import {
   EnsembleOnCluster,
   installOperator,
   removeOperator,
-} from "../support/ensemble-on-cluster.ts";
-import { apply, kubectl, run } from "../support/kubectl.ts";
-import { UnderLoad } from "../support/under-load.ts";
+} from "./support/ensemble-on-cluster.ts";
+import { apply, kubectl, run } from "./support/kubectl.ts";
+import { UnderLoad } from "./support/under-load.ts";
 
 const NAMESPACE = "secrets";
 const PATIENCE_MS = 400_000;

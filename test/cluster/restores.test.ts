@@ -1,19 +1,19 @@
 /** Restores on a bad day: cancelled, deleted in the middle, with a dead node, and what follows. */
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { connect } from "../../support/strict-client.ts";
-import { clusterTransport } from "../support/cluster-transport.ts";
+import { connect } from "../support/strict-client.ts";
+import { clusterTransport } from "./support/cluster-transport.ts";
 import {
   EnsembleOnCluster,
   OPERATOR,
   OPERATOR_NAMESPACE,
   installOperator,
   removeOperator,
-} from "../support/ensemble-on-cluster.ts";
-import { eventually } from "../support/eventually.ts";
-import { apply, get, kubectl } from "../support/kubectl.ts";
-import { killNode, repairNode, whenNodeIsReady } from "../support/nodes.ts";
-import { Restoring } from "../support/restoring.ts";
-import { UnderLoad } from "../support/under-load.ts";
+} from "./support/ensemble-on-cluster.ts";
+import { eventually } from "./support/eventually.ts";
+import { apply, get, kubectl } from "./support/kubectl.ts";
+import { killNode, repairNode, whenNodeIsReady } from "./support/nodes.ts";
+import { Restoring } from "./support/restoring.ts";
+import { UnderLoad } from "./support/under-load.ts";
 
 const NAMESPACE = "restores";
 const PATIENCE_MS = 240_000;

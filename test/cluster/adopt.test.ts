@@ -1,17 +1,17 @@
 /** Takes over ZooKeeper servers of several set-ups while clients write, and cancels such a move. */
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
-import { installOperator, removeOperator } from "../support/ensemble-on-cluster.ts";
-import { apply, get, kubectl } from "../support/kubectl.ts";
-import { OldRelease, PATIENCE_MS } from "../support/old-release.ts";
+import { installOperator, removeOperator } from "./support/ensemble-on-cluster.ts";
+import { apply, get, kubectl } from "./support/kubectl.ts";
+import { OldRelease, PATIENCE_MS } from "./support/old-release.ts";
 import {
   OLD_IMAGE,
   bitnamiShape,
   buildOldImage,
   plainShape,
   pravegaShape,
-} from "../support/old-shapes.ts";
-import { eventually } from "../support/eventually.ts";
-import { HAS_PODS } from "../support/which-cluster.ts";
+} from "./support/old-shapes.ts";
+import { eventually } from "./support/eventually.ts";
+import { HAS_PODS } from "./support/which-cluster.ts";
 
 const GROUP = "zookeeper.pravega.io";
 

@@ -1,21 +1,21 @@
 /** What the operator of an earlier commit has made comes through `helm upgrade`, under clients. */
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { installOnce } from "../../support/installs/cache.ts";
-import { connect } from "../../support/strict-client.ts";
-import { BackupObjects } from "../support/backup-objects.ts";
-import { clusterTransport } from "../support/cluster-transport.ts";
+import { installOnce } from "../support/installs/cache.ts";
+import { connect } from "../support/strict-client.ts";
+import { BackupObjects } from "./support/backup-objects.ts";
+import { clusterTransport } from "./support/cluster-transport.ts";
 import {
   EnsembleOnCluster,
   OPERATOR_NAMESPACE,
   removeDefinitions,
   removeOperator,
-} from "../support/ensemble-on-cluster.ts";
-import { eventually } from "../support/eventually.ts";
-import { buildImage } from "../support/images.ts";
-import { apply, kubectl, must } from "../support/kubectl.ts";
-import { UnderLoad } from "../support/under-load.ts";
-import { VERSION } from "../support/versions.ts";
+} from "./support/ensemble-on-cluster.ts";
+import { eventually } from "./support/eventually.ts";
+import { buildImage } from "./support/images.ts";
+import { apply, kubectl, must } from "./support/kubectl.ts";
+import { UnderLoad } from "./support/under-load.ts";
+import { VERSION } from "./support/versions.ts";
 
 const COMMIT = "daf11d0";
 const [OLD, NEW] = ["0.1.0", VERSION];

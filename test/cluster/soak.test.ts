@@ -5,17 +5,17 @@
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { seededRandom } from "../../../src/base/index.ts";
-import { dumpTree } from "../../support/checks/tree-dump.ts";
-import { clusterTransport } from "../support/cluster-transport.ts";
+import { seededRandom } from "../../src/base/index.ts";
+import { dumpTree } from "../support/checks/tree-dump.ts";
+import { clusterTransport } from "./support/cluster-transport.ts";
 import {
   EnsembleOnCluster,
   OPERATOR,
   OPERATOR_NAMESPACE,
   installOperator,
   removeOperator,
-} from "../support/ensemble-on-cluster.ts";
-import { apply, kubectl } from "../support/kubectl.ts";
+} from "./support/ensemble-on-cluster.ts";
+import { apply, kubectl } from "./support/kubectl.ts";
 import {
   NODES,
   cutOffNode,
@@ -23,10 +23,10 @@ import {
   killNode,
   repairNode,
   whenNodeIsReady,
-} from "../support/nodes.ts";
-import { Restoring } from "../support/restoring.ts";
-import { UnderLoad } from "../support/under-load.ts";
-import { NEXT_VERSION, VERSION } from "../support/versions.ts";
+} from "./support/nodes.ts";
+import { Restoring } from "./support/restoring.ts";
+import { UnderLoad } from "./support/under-load.ts";
+import { NEXT_VERSION, VERSION } from "./support/versions.ts";
 
 const SEED = Number(process.env["ENSEMBLE_SEED"] ?? Math.floor(Date.now() / 1000));
 const LENGTH_MS = Number(process.env["ENSEMBLE_SOAK_MINUTES"] ?? 30) * 60_000;

@@ -4,17 +4,17 @@
  * and replaces its own authority.
  */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { issueLeaf, issueRoot } from "../../../src/operator/certificates/issue.ts";
-import { tlsOptionsOf } from "../../../src/operator/certificates/stores.ts";
-import { connect } from "../../support/strict-client.ts";
+import { issueLeaf, issueRoot } from "../../src/operator/certificates/issue.ts";
+import { tlsOptionsOf } from "../../src/operator/certificates/stores.ts";
+import { connect } from "../support/strict-client.ts";
 import {
   EnsembleOnCluster,
   installOperator,
   removeOperator,
-} from "../support/ensemble-on-cluster.ts";
-import { apply, get, kubectl } from "../support/kubectl.ts";
-import { UnderLoad } from "../support/under-load.ts";
-import { HAS_PODS } from "../support/which-cluster.ts";
+} from "./support/ensemble-on-cluster.ts";
+import { apply, get, kubectl } from "./support/kubectl.ts";
+import { UnderLoad } from "./support/under-load.ts";
+import { HAS_PODS } from "./support/which-cluster.ts";
 
 const NAMESPACE = "tls";
 const DOMAIN = `${NAMESPACE}.svc.cluster.local`;

@@ -6,21 +6,21 @@ import { mkdtempSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
-import { FILES } from "../../../scripts/release/files.ts";
-import { ANY_PORTS, CommandRun } from "../../integration/support/command-run.ts";
-import { installKrew } from "../../support/installs/krew.ts";
-import { runCommand } from "../../support/processes/run-command.ts";
-import { temporaryFolder } from "../../support/temporary-folder.ts";
+import { FILES } from "../../scripts/release/files.ts";
+import { ANY_PORTS, CommandRun } from "../integration/support/command-run.ts";
+import { installKrew } from "../support/installs/krew.ts";
+import { runCommand } from "../support/processes/run-command.ts";
+import { temporaryFolder } from "../support/temporary-folder.ts";
 import {
   EnsembleOnCluster,
   OPERATOR_NAMESPACE,
   removeDefinitions,
   removeOperator,
-} from "../support/ensemble-on-cluster.ts";
-import { eventually } from "../support/eventually.ts";
-import { loadImage } from "../support/images.ts";
-import { apply, clusterEnv, kubectl, must, run } from "../support/kubectl.ts";
-import { VERSION } from "../support/versions.ts";
+} from "./support/ensemble-on-cluster.ts";
+import { eventually } from "./support/eventually.ts";
+import { loadImage } from "./support/images.ts";
+import { apply, clusterEnv, kubectl, must, run } from "./support/kubectl.ts";
+import { VERSION } from "./support/versions.ts";
 
 const PATIENCE_MS = 240_000;
 /** A little above the size that docs/operate/image.md states. */

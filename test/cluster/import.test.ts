@@ -5,16 +5,16 @@
  */
 import { load as loadYaml } from "js-yaml";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { superUser } from "../../support/checks/tree-dump.ts";
+import { superUser } from "../support/checks/tree-dump.ts";
 import {
   EnsembleOnCluster,
   installOperator,
   removeOperator,
-} from "../support/ensemble-on-cluster.ts";
-import { apply, kubectl } from "../support/kubectl.ts";
-import { OldServers } from "../support/old-servers.ts";
-import { UnderLoad } from "../support/under-load.ts";
-import { HAS_PODS } from "../support/which-cluster.ts";
+} from "./support/ensemble-on-cluster.ts";
+import { apply, kubectl } from "./support/kubectl.ts";
+import { OldServers } from "./support/old-servers.ts";
+import { UnderLoad } from "./support/under-load.ts";
+import { HAS_PODS } from "./support/which-cluster.ts";
 
 const NAMESPACE = "import";
 const PATIENCE_MS = 120_000;

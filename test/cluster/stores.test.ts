@@ -5,25 +5,25 @@
  */
 import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { issueLeaf, issueRoot } from "../../../src/operator/certificates/issue.ts";
-import { tlsOptionsOf } from "../../../src/operator/certificates/stores.ts";
-import { locationOf } from "../../../src/operator/desired/backup-pods.ts";
-import { installMinio } from "../../support/installs/minio.ts";
-import { connect } from "../../support/strict-client.ts";
-import { BackupObjects } from "../support/backup-objects.ts";
-import { clusterTransport } from "../support/cluster-transport.ts";
+import { issueLeaf, issueRoot } from "../../src/operator/certificates/issue.ts";
+import { tlsOptionsOf } from "../../src/operator/certificates/stores.ts";
+import { locationOf } from "../../src/operator/desired/backup-pods.ts";
+import { installMinio } from "../support/installs/minio.ts";
+import { connect } from "../support/strict-client.ts";
+import { BackupObjects } from "./support/backup-objects.ts";
+import { clusterTransport } from "./support/cluster-transport.ts";
 import {
   EnsembleOnCluster,
   installOperator,
   removeOperator,
-} from "../support/ensemble-on-cluster.ts";
-import { buildImage } from "../support/images.ts";
-import { apply, kubectl } from "../support/kubectl.ts";
+} from "./support/ensemble-on-cluster.ts";
+import { buildImage } from "./support/images.ts";
+import { apply, kubectl } from "./support/kubectl.ts";
 
 const [NAMESPACE, S3_NAMESPACE] = ["stores", "minio"];
 const HOST = `minio.${S3_NAMESPACE}.svc`;
 const PATIENCE_MS = 240_000;
-const DOCKERFILE = fileURLToPath(new URL("../minio/Dockerfile", import.meta.url));
+const DOCKERFILE = fileURLToPath(new URL("./minio/Dockerfile", import.meta.url));
 const [USER, KEY] = ["owner", "dummy-secret"];
 
 const S3 = {

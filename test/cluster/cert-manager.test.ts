@@ -5,14 +5,14 @@ import { X509Certificate } from "node:crypto";
 import { once } from "node:events";
 import { connect as connectTls } from "node:tls";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { startCertManager } from "../support/cert-manager.ts";
+import { startCertManager } from "./support/cert-manager.ts";
 import {
   EnsembleOnCluster,
   installOperator,
   removeOperator,
-} from "../support/ensemble-on-cluster.ts";
-import { apply, get, kubectl } from "../support/kubectl.ts";
-import { UnderLoad } from "../support/under-load.ts";
+} from "./support/ensemble-on-cluster.ts";
+import { apply, get, kubectl } from "./support/kubectl.ts";
+import { UnderLoad } from "./support/under-load.ts";
 
 const NAMESPACE = "issued";
 const DOMAIN = `${NAMESPACE}.svc.cluster.local`;

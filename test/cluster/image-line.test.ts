@@ -1,11 +1,11 @@
 /** Changes running ZooKeeper servers to Ensemble by their image alone, and back. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { beforeAll, describe, expect, test } from "vitest";
-import { kubectl } from "../support/kubectl.ts";
-import { OldRelease, PATIENCE_MS } from "../support/old-release.ts";
-import { OLD_IMAGE, bitnamiShape, buildOldImage, plainShape } from "../support/old-shapes.ts";
-import { HAS_PODS } from "../support/which-cluster.ts";
-import { IMAGE } from "../support/versions.ts";
+import { kubectl } from "./support/kubectl.ts";
+import { OldRelease, PATIENCE_MS } from "./support/old-release.ts";
+import { OLD_IMAGE, bitnamiShape, buildOldImage, plainShape } from "./support/old-shapes.ts";
+import { HAS_PODS } from "./support/which-cluster.ts";
+import { IMAGE } from "./support/versions.ts";
 
 /** How long Java remembers an address. Until then ZooKeeper dials a replaced pod in vain. */
 const JAVA_ADDRESS_CACHE_MS = 30_000;

@@ -1,0 +1,102 @@
+# shellcheck shell=bash disable=SC2046
+# All tests that are not in the gate, .ci/run. A row is: slice NAME [VARIABLE=VALUE...] COMMAND...
+# A slice fails after 25 minutes, so split one that takes more than 20 on two slow cores.
+#   SEED      stands for a fresh seed
+#   SCRATCH   stands for a temporary folder
+#   REBUILDS  names a folder of the checkout that the command may change
+# The cluster with nodes is built before a slice whose name begins with "pods-".
+# test/ci/slices.test.ts checks that no test file is left out.
+
+shopt -s extglob
+vitest=(npx vitest run --project '*')
+
+# The project
+slice site npm run docs:build -- --outDir SCRATCH
+slice workflows .ci/workflows
+slice dependencies npx run-s sbom audit
+slice package "${vitest[@]}" test/integration/{ci-scripts,dependency-audit,package,release,single-file,testing}.test.ts
+slice node-22 .ci/on-node 22.19.0 node_modules/vitest/vitest.mjs run --project smoke --project promises
+
+# Real servers and commands
+slice servers-quorum "${vitest[@]}" test/integration/{bootstrap,data-centres,hand-over,ip-families}.test.ts \
+  test/integration/{lagging-follower,members,observer-masters,ordering,read-only-mode,reconfig}.test.ts \
+  test/integration/{disk-*,known-holes,lost-log,other-tree,recover,slow-learner,write-history}.test.ts
+slice servers-clients "${vitest[@]}" test/integration/{clickhouse,client-*,local-sessions,multi-create2}.test.ts \
+  test/integration/{*limits,memory-guard,node-reaper,recipes/!(lock),sessions,throttles,watches}.test.ts
+slice servers-security "${vitest[@]}" test/integration/{accounts,audit,command-access,door-logins}.test.ts \
+  test/integration/{encryption,fuzz-handshakes,hostile,https,*-identities,quorum-tls,safety}.test.ts \
+  test/integration/{secrets-in-logs,secured-tools,tls}.test.ts
+slice servers-backups "${vitest[@]}" test/integration/{archive*,backup-*,blame,mirror*,restore-*,subtree}.test.ts
+slice servers-tools "${vitest[@]}" test/integration/{admin,completion,doctor,four-letter-words,health}.test.ts \
+  test/integration/{image,machines,metrics,pipes,reload,scripts,server-settings,shell,signals}.test.ts \
+  test/integration/{status,taken-ports,tutorial}.test.ts
+slice servers-operator "${vitest[@]}" \
+  test/integration/{fence-command,local-ensemble,member,member-restore,operator*,up-*}.test.ts
+slice console "${vitest[@]}" test/integration/console/*.test.ts
+for part in 1 2; do
+  slice "workers-$part" ENSEMBLE_TEST_WORKERS=2 npx vitest related test/support/client-workers.ts \
+    --run --project smoke --project integration --shard "$part/2"
+done
+
+# Apache ZooKeeper and other programs
+slice compat-quorum "${vitest[@]}" test/compat/{hand-over,mixed-!(quorum),observer-master,reconfig}.test.ts \
+  test/compat/{range-ends,zookeeper-3-10}.test.ts
+slice compat-migration "${vitest[@]}" test/compat/{config,disk,image-swap,import*,migration*,old-*}.test.ts \
+  test/compat/{rolling-upgrade-oldest,zk-server}.test.ts
+slice compat-clients "${vitest[@]}" test/compat/{apache-zookeeper,clickhouse*,client,comparison}.test.ts \
+  test/compat/{differential,kazoo,other-clients,quotas,shared-recipes,support}.test.ts
+slice compat-security "${vitest[@]}" \
+  test/compat/{audit,decrypt,*kerberos,operator-certificates,*sasl,stores,*tls,tokens}.test.ts
+slice compat-backups "${vitest[@]}" test/compat/{backup*,mirror,past-server,restore*,subtree}.test.ts
+slice compat-tools "${vitest[@]}" test/compat/{admin-server,console-*,doctor,figures,four-letter-words}.test.ts \
+  test/compat/{inspect,java-cli,shell,status,telegraf}.test.ts
+slice alerts "${vitest[@]}" test/compat/alerts/*.test.ts
+slice zookeeper "${vitest[@]}" test/compat/zookeeper-tests.test.ts
+slice zookeeper-security "${vitest[@]}" test/compat/security/*.test.ts
+
+# Simulators with more seeds than `npm test` has, and planted defects
+slice sim-core ENSEMBLE_SEEDS=600 "${vitest[@]}" test/sim/{seeds,mutations}.test.ts
+slice sim-archives ENSEMBLE_SEEDS=100 "${vitest[@]}" test/sim/archives/*.test.ts
+slice sim-operator ENSEMBLE_SEEDS=1000 "${vitest[@]}" test/sim/operator/*.test.ts
+for part in 1 2; do
+  slice "sim-servers-$part" ENSEMBLE_FIRST_SEED=$((part * 1000 - 999)) ENSEMBLE_SEEDS=1000 \
+    "${vitest[@]}" test/sim/servers/seeds.test.ts
+done
+slice sim-rare-faults ENSEMBLE_EXPIRY_SEEDS=20 ENSEMBLE_BLACKOUT_SEEDS=150 \
+  "${vitest[@]}" test/sim/servers/rare-faults.test.ts
+slice sim-defects "${vitest[@]}" test/sim/servers/mutations.test.ts
+slice power-cuts "${vitest[@]}" test/sim/power-cuts/*.test.ts
+slice faults "${vitest[@]}" test/integration/{faults,memory-cgroups}.test.ts
+
+# Fresh seeds
+slice fresh-sims .ci/seeds SEED 500
+slice fresh-power-cuts npm run power-cuts -- --cuts 5000 --seed SEED
+slice fresh-properties ENSEMBLE_PROPERTY_SEED=SEED ENSEMBLE_FUZZ_SEED=SEED ENSEMBLE_TREE_STEPS=6000 \
+  "${vitest[@]}" test/tree/differential.test.ts \
+  $(grep -rlE '/(seeded-fast-check|fuzz)\.ts"' --include='*.test.ts' test)
+slice fresh-faults-3 npm run faults -- --minutes 8 --seed SEED --servers 3
+slice fresh-faults-5 npm run faults -- --minutes 4 --seed SEED --servers 5
+slice fresh-contention ENSEMBLE_SEED=SEED "${vitest[@]}" test/compat/contention.test.ts
+
+# Kubernetes
+slice kubernetes-api ENSEMBLE_CLUSTER=api CLUSTER_HOME="$ENSEMBLE_CACHE/cluster-api" \
+  "${vitest[@]}" test/cluster/{charts*,children,crd}.test.ts
+for minor in 1.30 1.34; do
+  slice "kubernetes-$minor" CLUSTER_KUBERNETES=$minor CLUSTER_HOME="$ENSEMBLE_CACHE/cluster-$minor" \
+    npm run test:cluster-api
+done
+slice pods-install "${vitest[@]}" test/cluster/{console,helm,tutorial,upgrade}.test.ts
+slice pods-members "${vitest[@]}" test/cluster/{members,memory,volumes}.test.ts
+slice pods-lost-nodes "${vitest[@]}" test/cluster/lost-nodes.test.ts
+slice pods-restores "${vitest[@]}" test/cluster/{restores,stores}.test.ts
+slice pods-security "${vitest[@]}" test/cluster/{cert-manager,secrets,tls}.test.ts
+slice pods-migration "${vitest[@]}" test/cluster/{adopt,image-line,import}.test.ts
+slice pods-release "${vitest[@]}" test/cluster/release.test.ts
+for part in 1 2; do
+  slice "pods-soak-$part" ENSEMBLE_SEED=SEED ENSEMBLE_SOAK_MINUTES=15 "${vitest[@]}" test/cluster/soak.test.ts
+done
+
+# Costs and durations
+slice pods-pauses "${vitest[@]}" test/cluster/pauses.test.ts
+slice costs "${vitest[@]}" test/{fuzz/slow-inputs,long-input,proportional-cost,bench/*}.test.ts
+slice bench REBUILDS=dist npm run bench -- --quick

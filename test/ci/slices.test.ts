@@ -1,0 +1,49 @@
+/** No test stays unrun: each file is in the gate, `.ci/run`, or in a slice of `.ci/slices.sh`. */
+import { execFileSync } from "node:child_process";
+import { globSync, readFileSync } from "node:fs";
+import { expect, test } from "vitest";
+import { SUITES } from "../../vitest.config.ts";
+
+const PRINT_TABLE = 'slice() { echo "$@"; }; . .ci/slices.sh';
+
+const files = globSync("test/**/*.test.ts");
+const rows = execFileSync("bash", ["-ec", PRINT_TABLE], { encoding: "utf8" })
+  .trim()
+  .split("\n")
+  .map((row) => row.split(" "));
+const gate = readFileSync(".ci/run", "utf8").replaceAll(/^#.*/gmu, "");
+
+/** The files and folders that the gate and the slices name. */
+const named = [...gate.split(/\s/u), ...rows.flat()].filter((word) =>
+  /^test\/.*(?:\/|\.test\.ts)$/u.test(word),
+);
+
+function listSuite(name: string): string[] {
+  const { include = [], exclude = [] } = SUITES[name]!;
+  const excluded = new Set(globSync(exclude));
+  return globSync(include).filter((file) => !excluded.has(file));
+}
+
+test("each test file is in the gate or in a slice", () => {
+  const { scripts } = JSON.parse(readFileSync("package.json", "utf8")) as {
+    scripts: { test: string };
+  };
+  expect(gate).toContain(" npm test ");
+  const quick = scripts.test.split(" --project ").slice(1).flatMap(listSuite);
+  const covered = [...quick, ...named];
+  const unrun = files.filter((file) => !covered.some((path) => file.startsWith(path)));
+  expect(unrun, "Add these files to a row of .ci/slices.sh").toEqual([]);
+});
+
+test("each test file is in exactly one suite", () => {
+  expect(Object.keys(SUITES).flatMap(listSuite).sort()).toEqual(files.toSorted());
+});
+
+test("the gate and the slices name only files that exist", () => {
+  expect(named.filter((path) => !files.some((file) => file.startsWith(path)))).toEqual([]);
+});
+
+test("each slice has a name of its own", () => {
+  const names = [...rows.map(([name]) => name), "install", "packages", "cluster-build"];
+  expect(names.filter((name, at) => names.indexOf(name) !== at)).toEqual([]);
+});

@@ -1,0 +1,166 @@
+/** `.ci/run` and `.ci/nightly` in a small repository whose slices and npm scripts take no time. */
+import { execFileSync, spawn } from "node:child_process";
+import { once } from "node:events";
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
+import { join } from "node:path";
+import { text } from "node:stream/consumers";
+import { expect, test } from "vitest";
+import { eventually } from "../support/eventually.ts";
+import { temporaryFolder } from "../support/temporary-folder.ts";
+
+/** Notes its arguments. It fails or hangs if a file beside the clone says so. */
+const TASK = `#!/bin/sh
+echo "$*" >>../ran
+[ ! -e "../hang-$1" ] || exec sleep 200
+[ ! -e "../fail-$1" ]
+`;
+
+const TABLE = "slice one ./task one\nslice two ./task two\nslice three ./task three\n";
+
+function makeRepository(table = TABLE) {
+  const root = temporaryFolder();
+  const cwd = join(root, "clone");
+  const write = (name: string, content = ""): void =>
+    writeFileSync(join(cwd, name), content, { mode: 0o755 });
+  const git = (line: string): string =>
+    execFileSync("git", line.split(" "), { cwd, encoding: "utf8" });
+  const commit = (): void => {
+    git("add --all");
+    git("-c user.name=test -c user.email=test@example.org commit --allow-empty --message=change");
+  };
+  cpSync(".ci", join(cwd, ".ci"), { recursive: true });
+  mkdirSync(join(cwd, "node_modules/.bin"), { recursive: true });
+  symlinkSync(process.execPath, join(cwd, "node_modules/.bin/node"));
+  write(".ci/slices.sh", table);
+  write(".ci/packages", "#!/bin/sh\n");
+  write(".gitignore", "node_modules\n");
+  write("package.json", '{"type":"module"}');
+  write("package-lock.json");
+  write("task", TASK);
+  write("node_modules/.bin/npm", '#!/bin/sh\n[ "$1" = ci ] || ./task "${2:-$1}"\n');
+  git("init --quiet");
+  commit();
+
+  function start(line: string, variables = {}) {
+    write("../ran");
+    const PATH = `${cwd}/node_modules/.bin:${process.env["PATH"] ?? ""}`;
+    const env = { PATH, TMPDIR: root, ENSEMBLE_CACHE: join(root, "cache"), ...variables };
+    const child = spawn("bash", `.ci/${line}`.split(" "), { cwd, env });
+    const ran = (): string[] => readFileSync(join(root, "ran"), "utf8").split("\n").slice(0, -1);
+    const ended = Promise.all([text(child.stdout), once(child, "exit")]).then(([output]) => ({
+      code: child.exitCode,
+      output,
+      ran: ran(),
+      sum: output.trim().split("\n").at(-1),
+    }));
+    return { child, ran, ended };
+  }
+  const run = (line: string, variables = {}) => start(line, variables).ended;
+  return {
+    root,
+    write,
+    remove: (name: string) => rmSync(join(cwd, name)),
+    git,
+    commit,
+    start,
+    run,
+  };
+}
+
+test.each([
+  ["check", ["check"]],
+  ["test", ["check", "test"]],
+])("the gate ends when %s fails", async (name, ran) => {
+  const { run, write } = makeRepository();
+  write(`../fail-${name}`);
+  expect(await run("run")).toMatchObject({
+    code: 1,
+    ran,
+    sum: expect.stringMatching(/^0 passed, [1-9] failed$/u),
+  });
+});
+
+test("a failure of the servers ends the gate's tests in pods", async () => {
+  const { run, write } = makeRepository();
+  write(
+    "node_modules/.bin/npx",
+    "#!/bin/sh\nuntil grep -q test:cluster ../ran; do sleep 0.1; done; exit 1\n",
+  );
+  write("../hang-test:cluster");
+  const { code, output } = await run("run", { ENSEMBLE_ONLY: "servers,cluster" });
+  expect(code).toBe(1);
+  expect(output).toContain("cluster was cancelled");
+});
+
+test("only the slices run that have not passed on this commit", async () => {
+  const { run, write, remove, commit, git } = makeRepository();
+  write("../fail-two");
+  expect(await run("nightly")).toMatchObject({ code: 1, ran: ["one", "two", "three"] });
+  remove("../fail-two");
+  expect(await run("nightly")).toMatchObject({ code: 0, ran: ["two"] });
+  expect(await run("nightly")).toMatchObject({ code: 0, ran: [] });
+  expect(await run("nightly t* two")).toMatchObject({ code: 0, ran: ["two", "three"] });
+  expect(git("status --porcelain")).toBe("");
+  commit();
+  expect((await run("nightly")).ran).toEqual(["one", "two", "three"]);
+});
+
+test("a run that was stopped goes on with its unfinished slice", async () => {
+  const { run, start, write, remove } = makeRepository();
+  write("../hang-two");
+  const { child, ran, ended } = start("nightly");
+  await eventually("the second slice runs", () => ran().includes("two"));
+  child.kill();
+  expect(await ended).toMatchObject({ code: 1, sum: "0 passed, 1 failed" });
+  const list = await run("nightly --list");
+  expect(list.ran).toEqual([]);
+  expect(list.output).toMatch(/\none +passed +0m\d\ds .*\ntwo +unfinished .*\nthree +never run /u);
+  remove("../hang-two");
+  expect((await run("nightly")).ran).toEqual(["two", "three"]);
+});
+
+test("a result with uncommitted changes counts for no commit", async () => {
+  const { run, write, remove } = makeRepository();
+  write("new-file");
+  await run("nightly one");
+  remove("new-file");
+  expect((await run("nightly --list")).output).toContain("0 of 3 slices have passed");
+});
+
+test("a fresh seed that failed is used until it passes", async () => {
+  const { run, write, remove, commit } = makeRepository("slice one ./task one SEED");
+  write("../fail-one");
+  const { ran } = await run("nightly");
+  remove("../fail-one");
+  commit();
+  expect((await run("nightly", { ENSEMBLE_SEED: "7" })).ran).toEqual(["one 7"]);
+  expect((await run("nightly")).ran).toEqual(ran);
+  expect((await run("nightly one")).ran).not.toEqual(ran);
+});
+
+test.each([
+  ["changes the checkout", "touch task", "The checkout has changed during one"],
+  ["does not run a file that it names", "true test/a.test.ts", "DID NOT RUN: test/a.test.ts"],
+  ["needs a variable of the caller", "printenv ENSEMBLE_TEST_PROGRAM", "FAILED with exit code 1"],
+])("a slice fails if it %s", async (_, command, reason) => {
+  const { run } = makeRepository(`slice one ${command}`);
+  const { code, output } = await run("nightly", { ENSEMBLE_TEST_PROGRAM: "other" });
+  expect(code).toBe(1);
+  expect(output).toContain(reason);
+  expect(output).toContain("0 of 1 slices have passed");
+});
+
+test("a wrong name is refused before anything runs", async () => {
+  const { run, root } = makeRepository();
+  const { code, ran, output } = await run("nightly one tow");
+  expect([code, ran, existsSync(join(root, "cache"))]).toEqual([1, [], false]);
+  expect(output).toMatch(/no slice 'tow'.*one two three/u);
+});

@@ -1,0 +1,27 @@
+/** Simulates whole servers under faults that ordinary seeds seldom draw. */
+import { expect, test } from "vitest";
+import { numberIn } from "../../support/number-in.ts";
+import { expiringOwners, halfKnownChanges } from "./mutations/circumstances.ts";
+import { runSeeds } from "./run-seeds.ts";
+
+const EXPIRY_SEEDS = numberIn("ENSEMBLE_EXPIRY_SEEDS", 4);
+const BLACKOUT_SEEDS = numberIn("ENSEMBLE_BLACKOUT_SEEDS", 8);
+
+test("no watch is lost when connections break while sessions with ephemeral nodes expire", async () => {
+  const seeds = Array.from({ length: EXPIRY_SEEDS }, (_, index) => index + 1);
+  const results = await Promise.all(
+    [1, 3].map((voters) => runSeeds({ seeds, override: { ...expiringOwners, voters } })),
+  );
+  expect(results.flat().flatMap(({ failure }) => failure?.message ?? [])).toEqual([]);
+  const expired = results.flat().reduce((sum, result) => sum + result.expired, 0);
+  expect(expired).toBeGreaterThan(seeds.length * 25);
+});
+
+test("a leader is found after a blackout in the middle of a change of the voters", async () => {
+  const seeds = Array.from({ length: BLACKOUT_SEEDS }, (_, index) => index + 1);
+  const results = await Promise.all(
+    [3, 4].map((voters) => runSeeds({ seeds, override: { ...halfKnownChanges, voters } })),
+  );
+  expect(results.flat().flatMap(({ failure }) => failure?.message ?? [])).toEqual([]);
+  expect(results.flat().filter(({ epochs }) => epochs > 1).length).toBeGreaterThan(seeds.length);
+});
