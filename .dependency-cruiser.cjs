@@ -1,7 +1,7 @@
 // The arrows between folders: which part of src/ may import which, as data, and the rules made of it.
 // `npm run check:arrows` holds the code to it. Type-only imports count as well.
 
-const LAST = ["testing", "cli", "main"];
+const LAST = ["container", "testing", "cli", "main"];
 
 /** Each folder of src/, and the folders that it may import besides itself. */
 const LAYERS = {
@@ -25,24 +25,30 @@ const LAYERS = {
   diagnose: ["base", "wire", "tree", "config", "storage", "client", "admin", "server", "health"],
   operator: { allBut: ["zab", "auth", "recipes", "server", "subtree", "console", ...LAST] },
   console: { allBut: ["tree", "zab", "monitoring", "auth", "storage", "server", ...LAST] },
-  testing: ["base", "system", "config", "client", "admin", "operator"],
+  container: ["base", "wire", "tree", "system", "config", "storage", "client", "admin"],
+  testing: ["base", "system", "config", "client", "admin"],
   // The command line and the entry points put everything together; nothing imports main.
   cli: { allBut: ["testing", "main"] },
   main: { allBut: [] },
 };
 
+/** The folders of src/backup/. Each may import only those before it, so they form no circle. */
+const BACKUP = "names stores archive moments search restore archiver upkeep jobs".split(" ");
+
 /** Parts of a folder that load alone, because its index would load packages that they do not need. */
 const OWN_ENTRIES = [
+  "admin/actions/index",
   "auth/kerberos/index",
   "config/keys/index",
   "console/(kubernetes/index|read-page)",
+  "container/(image|image-variables)",
   "diagnose/doctor/(index|check-names)",
   "kube/user/index",
   "operator/(adopt|in-pod|inspect)/index",
   "operator/in-pod/prepare-for-recovery",
   "server/tls/store",
   "subtree/mirror/index",
-  "system/((files|http|process|watchdog)/index|files/user-files|installation|node-floor)",
+  "system/((files|http|ports|process|watchdog)/index|files/user-files|installation|node-floor)",
   "testing/supervisor/index",
 ];
 
@@ -52,7 +58,7 @@ const PURE =
 
 /** Files that may touch sockets, files and processes. */
 const SHELL = [
-  "^src/(system|config|storage|admin|server|backup|kube|diagnose|console|testing|cli|main)/",
+  "^src/(system|config|storage|admin|server|backup|kube|diagnose|console|container|testing|cli|main)/",
   "^src/client/transport/transport",
   "^src/auth/kerberos/(find-kdcs|kdc-network|krb5-conf)",
   "^src/operator/(certificates|in-pod|local|members)/",
@@ -81,9 +87,42 @@ const layerRules = names
     to: { path: `^src/(${forbiddenTo(name).join("|")})/` },
   }));
 
+const backupRules = BACKUP.map((name, index) => ({
+  name: `backup-${name}`,
+  comment: `A folder of backup/ imports only those before it: ${BACKUP.join(", ")}`,
+  severity: "error",
+  from: { path: `^src/backup/${name}/` },
+  to: {
+    path: "^src/backup/",
+    pathNot: `^src/backup/((${BACKUP.slice(0, index + 1).join("|")})/|backup-error[.]ts$)`,
+  },
+}));
+
 module.exports = {
   forbidden: [
     ...layerRules,
+    ...backupRules,
+    {
+      name: "unknown-backup-folder",
+      comment: "Add a new folder of backup/ to BACKUP. Outside them, only the index imports one",
+      severity: "error",
+      from: { path: "^src/backup/", pathNot: `^src/backup/((${BACKUP.join("|")})/|index[.]ts$)` },
+      to: { path: "^src/backup/" },
+    },
+    {
+      name: "separate-controllers",
+      comment: "What the two controllers share lies in operator/objects, which imports neither",
+      severity: "error",
+      from: { path: "^src/operator/(backup|reconcile|objects)/" },
+      to: { path: "^src/operator/(backup|reconcile)/", pathNot: "^src/operator/$1/" },
+    },
+    {
+      name: "console-only-to-serve-it",
+      comment: "What other commands share with the console lies in admin/actions",
+      severity: "error",
+      from: { path: "^src/cli/", pathNot: "^src/cli/(console/|kubectl/run-console[.]ts$)" },
+      to: { path: "^src/console/" },
+    },
     {
       name: "unknown-folder",
       comment: "Every file of src/ lies in a folder of the layer map: add a new folder there first",

@@ -20,7 +20,7 @@ export const programOptions = {
   input: [
     "./src/main/ensemble.ts",
     "./src/main/watchdog.ts",
-    "./src/backup/archive-worker.ts",
+    "./src/backup/jobs/archive-worker.ts",
     "./src/server/workers/worker-thread.ts",
   ],
   platform: "node",

@@ -1,4 +1,5 @@
 /** The errors that the console shows to its user. */
+import { ActionError } from "../admin/actions/index.ts";
 import { CodedError } from "../base/index.ts";
 import { ZkError, type ZkErrorCode } from "../client/index.ts";
 import type { FailureCode } from "./api/call.ts";
@@ -27,6 +28,7 @@ const codes: Partial<Record<ZkErrorCode, FailureCode>> = {
 /** Returns the error for the user, or null for a bug. Expected errors have a code. */
 export function explain(error: unknown): ConsoleError | null {
   if (error instanceof ConsoleError) return error;
+  if (error instanceof ActionError) return new ConsoleError(error.code, error.message);
   if (error instanceof ZkError) {
     const doubt = error.outcomeUnknown ? ". It may have been carried out: look first" : "";
     return new ConsoleError(codes[error.code] ?? "failed", error.message + doubt);

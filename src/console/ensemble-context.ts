@@ -3,30 +3,22 @@
  * console costs the ensemble nothing.
  */
 import { randomBytes } from "node:crypto";
-import { RootLogin, type AdminLogins, type AskedEnsemble } from "../admin/index.ts";
-import type { Clock } from "../base/index.ts";
+import { auditName, AdminContext, type AdminContextOptions } from "../admin/actions/index.ts";
+import type { AdminLogins } from "../admin/index.ts";
 import { ZkError, type EnsembleClient } from "../client/index.ts";
 import type { Unavailable } from "./api/call.ts";
 import type { Backups } from "./backups/backups.ts";
 import { ConsoleError } from "./console-error.ts";
 
-export interface EnsembleContextOptions {
+export interface EnsembleContextOptions extends AdminContextOptions {
   /** The name for people. */
   readonly name: string;
-  /** What messages and the audit log call this program. @default "console" */
-  readonly program?: "console" | "command";
-  readonly target: AskedEnsemble;
   /** The path at which the sessions of `connect` see the root. @default "" */
   readonly chroot?: string;
   /** Opens a session that is not renewed. */
   readonly connect: () => Promise<EnsembleClient>;
-  /** Returns the logins to try at an admin server that refuses `ip`. */
-  readonly adminLogins?: () => AdminLogins | Promise<AdminLogins>;
   /** The logins with which the checks read the tree. @default those of the target */
   readonly checksAs?: AdminLogins;
-  /** How to give the console such a login. @default the advice to use an access option */
-  readonly rootFix?: string;
-  readonly clock: Clock;
   /** Only for members in pods, whose other ports are not in reach: returns the node of one. */
   readonly nodeOf?: (member: { readonly name: string }) => Promise<string | undefined>;
   /** Or why there are none, and how to get some. @default the advice to name an archive */
@@ -38,19 +30,11 @@ const IDLE_MS = 60_000;
 /** An ordinary election is over within this time. */
 const RECONNECT_MS = 2000;
 
-export class EnsembleContext {
-  readonly options: EnsembleContextOptions;
-  readonly rootLogin: RootLogin;
-  readonly #parts = new Map<unknown, unknown>();
+export class EnsembleContext extends AdminContext<EnsembleContextOptions> {
   #reader: Promise<EnsembleClient> | undefined;
   #readerId: bigint | null = null;
   #calls = 0;
   #idleTimer: NodeJS.Timeout | undefined;
-
-  constructor(options: EnsembleContextOptions) {
-    this.options = options;
-    this.rootLogin = new RootLogin(options.adminLogins ?? (() => ({ auth: [] })));
-  }
 
   /** The id of the last session for reads; null if there was none. */
   get readerId(): bigint | null {
@@ -97,12 +81,6 @@ export class EnsembleContext {
     }
   }
 
-  /** Returns state that the calls of one page share. It is dropped when nobody looks. */
-  part<Part>(create: new (ensemble: EnsembleContext) => Part): Part {
-    if (!this.#parts.has(create)) this.#parts.set(create, new create(this));
-    return this.#parts.get(create) as Part;
-  }
-
   /** Keeps the session and the parts while `work` runs. */
   async during(work: () => Promise<void>): Promise<void> {
     this.#calls += 1;
@@ -119,7 +97,7 @@ export class EnsembleContext {
   async rest(): Promise<void> {
     const reader = this.#reader;
     this.#reader = undefined;
-    this.#parts.clear();
+    this.parts.clear();
     await reader?.then(
       (client) => client.close(),
       () => undefined,
@@ -151,9 +129,4 @@ async function isUsable(client: EnsembleClient): Promise<boolean> {
     throw new ConsoleError("notServing", "No server serves at the moment", { cause });
   }
   return !client.hasEnded;
-}
-
-/** A colon would end the name, and a comma separates names in the audit log. */
-export function auditName(user: string, program = "console"): string {
-  return `${program}/${user.replace(/[:,%\s]/gu, encodeURIComponent)}`;
 }

@@ -4,7 +4,7 @@
  */
 import type { ClusterFlags } from "../kube/index.ts";
 import type { Environment } from "../system/index.ts";
-import type { OperatorProcess, OperatorProcessOptions } from "./reconcile/index.ts";
+import type { OperatorProcess, OperatorProcessOptions } from "./operator-process.ts";
 
 /** How to run the operator. */
 export interface OperatorOptions extends Omit<
@@ -25,7 +25,7 @@ export async function startOperator(options: OperatorOptions): Promise<OperatorP
   const [{ findKubeAccess, readClusterDomain }, { OperatorProcess }, { NetworkMemberAccess }] =
     await Promise.all([
       import("../kube/index.ts"),
-      import("./reconcile/index.ts"),
+      import("./operator-process.ts"),
       import("./members/index.ts"),
     ]);
   const access = await findKubeAccess(options.cluster, options.env);

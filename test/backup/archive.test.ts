@@ -1,8 +1,8 @@
 import { beforeEach, describe, expect, test } from "vitest";
 import { openArchive } from "../../src/backup/archive/open-archive.ts";
-import { findRanges } from "../../src/backup/moments/moments.ts";
+import { findRanges } from "../../src/backup/archive/restorable-moments.ts";
 import { readMoment } from "../../src/backup/moments/read-moment.ts";
-import type { WantedMoment } from "../../src/backup/moments/wanted-moment.ts";
+import type { WantedMoment } from "../../src/backup/names/wanted-moment.ts";
 import { noteCounters, settleTree } from "../../src/backup/restore/settle-tree.ts";
 import { drill } from "../../src/backup/upkeep/drill.ts";
 import { prune } from "../../src/backup/upkeep/prune.ts";

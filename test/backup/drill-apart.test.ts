@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import path from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { FolderStore } from "../../src/backup/stores/folder-store.ts";
-import { drillApart } from "../../src/backup/upkeep/drill-apart.ts";
+import { drillApart } from "../../src/backup/jobs/drill-apart.ts";
 import { ArchivedHistory, START_MS } from "./support/archived-history.ts";
 
 let archive: string;

@@ -11,7 +11,7 @@ import {
 } from "node:fs";
 import path from "node:path";
 import { describe, expect, test } from "vitest";
-import { baseFolder, segmentName } from "../../src/backup/archive/object-names-format.ts";
+import { baseFolder, segmentName } from "../../src/backup/names/object-names-format.ts";
 import { FolderStore } from "../../src/backup/index.ts";
 import { listNames } from "../../src/backup/stores/store.ts";
 import { writeFile } from "../../src/cli/subtree/write-lines.ts";

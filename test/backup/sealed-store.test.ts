@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import path from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { openArchive } from "../../src/backup/archive/open-archive.ts";
-import { findRanges } from "../../src/backup/moments/moments.ts";
+import { findRanges } from "../../src/backup/archive/restorable-moments.ts";
 import { readMoment } from "../../src/backup/moments/read-moment.ts";
 import { createIdentity, readIdentity, readRecipients } from "../../src/backup/stores/seal-keys.ts";
 import { SealedStore } from "../../src/backup/stores/sealed-store.ts";

@@ -8,7 +8,7 @@ import { readTransactions } from "../../src/backup/archive/read-history.ts";
 import { replaceNotes } from "../../src/backup/archive/seen-notes.ts";
 import { ArchiverStatus } from "../../src/backup/archiver/archiver-status.ts";
 import { SegmentWriter } from "../../src/backup/archiver/segment-writer.ts";
-import { findRanges } from "../../src/backup/moments/moments.ts";
+import { findRanges } from "../../src/backup/archive/restorable-moments.ts";
 import { readMoment } from "../../src/backup/moments/read-moment.ts";
 import { drill } from "../../src/backup/upkeep/drill.ts";
 import { randomInt, seededRandom, type Random } from "../../src/base/index.ts";

@@ -7,7 +7,7 @@ import { ArchiverStatus, type ArchiverReport } from "../../src/backup/archiver/a
 import type { ArchiverEvent } from "../../src/backup/archiver/archiver.ts";
 import { drill } from "../../src/backup/upkeep/drill.ts";
 import { Schedule } from "../../src/backup/upkeep/schedule.ts";
-import type { UpkeepEvent } from "../../src/backup/upkeep/upkeep-event.ts";
+import type { UpkeepEvent } from "../../src/backup/archiver/upkeep-event.ts";
 import { Upkeep, type UpkeepOptions } from "../../src/backup/upkeep/upkeep.ts";
 import { ArchivedHistory, START_MS } from "./support/archived-history.ts";
 import { serveStatus } from "../../src/system/http/text-server.ts";

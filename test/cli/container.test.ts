@@ -2,8 +2,8 @@
 import { cpSync, existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
-import type { ImageName } from "../../src/cli/container/image.ts";
-import { prepareContainer } from "../../src/cli/container/prepare.ts";
+import type { ImageName } from "../../src/container/image.ts";
+import { prepareContainer } from "../../src/container/prepare.ts";
 import { loadLaunched } from "../../src/cli/server/load-launched.ts";
 import { loadServerConfig } from "../../src/config/index.ts";
 import { SnapshotFileEncoder } from "../../src/storage/index.ts";

@@ -1,6 +1,6 @@
 /** The console's clients and settings on Apache ZooKeeper: by words, and by its admin server. */
 import { expect, onTestFinished, test } from "vitest";
-import { registerSteering } from "../../src/cli/steer/command.ts";
+import { registerSteering } from "../../src/cli/admin/command.ts";
 import { formatHex } from "../../src/wire/index.ts";
 import { runCommands } from "../cli/support/run-commands.ts";
 import { ConsoleProcess } from "../integration/console/support/console-process.ts";

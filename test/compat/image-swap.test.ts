@@ -6,7 +6,7 @@
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { prepareContainer } from "../../src/cli/container/prepare.ts";
+import { prepareContainer } from "../../src/container/prepare.ts";
 import { Workload } from "../integration/support/workload.ts";
 import { findViolations } from "../integration/support/write-history.ts";
 import { expectSameTrees } from "../support/checks/mixed-use.ts";

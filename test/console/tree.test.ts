@@ -1,6 +1,6 @@
 /** The arithmetic of the tree's rows, and the way of a value through the editor. */
 import { expect, test } from "vitest";
-import { auditName } from "../../src/console/ensemble-context.ts";
+import { auditName } from "../../src/admin/actions/admin-context.ts";
 import { ROW_PX, Scrolling } from "../../src/console/page/tree/scrolling.ts";
 import { previewOf, toBytes, toValue } from "../../src/console/tree/node-value.ts";
 import { Unfolded } from "../../src/console/tree/unfolded.ts";

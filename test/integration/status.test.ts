@@ -8,7 +8,7 @@ import { askServer } from "../../src/admin/ask-word.ts";
 import { explainNoServer } from "../../src/admin/connect-once.ts";
 import { findMembers } from "../../src/admin/find-members.ts";
 import type { Members } from "../../src/admin/member.ts";
-import { registerSteering } from "../../src/cli/steer/command.ts";
+import { registerSteering } from "../../src/cli/admin/command.ts";
 import { ZkError } from "../../src/client/index.ts";
 import type { Load } from "../../src/diagnose/load/load-result.ts";
 import { evaluateStatus } from "../../src/diagnose/status/evaluate-status.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { bareSession } from "../../src/console/clients/share.ts";
+import { bareSession } from "../../src/admin/actions/share.ts";
 import { SESSION_ORDERS, SessionPage } from "../../src/wire/index.ts";
 import type { ListedSession, SessionQuery } from "../../src/wire/index.ts";
 

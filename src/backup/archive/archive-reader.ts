@@ -3,7 +3,7 @@
  * meanwhile. A reader notes each object that fails, so that the next plan does without it.
  */
 import { BackupError } from "../backup-error.ts";
-import type { WantedMoment } from "../moments/wanted-moment.ts";
+import type { WantedMoment } from "../names/wanted-moment.ts";
 import type { ArchiveStore } from "../stores/store.ts";
 import { withDamage, type Archive, type Damage } from "./archive.ts";
 import { objectsOf } from "./manifest-format.ts";

@@ -7,13 +7,22 @@ import { PassThrough, pipeline } from "node:stream";
 import { constants, createZstdCompress } from "node:zlib";
 import { SnapshotFileEncoder } from "../../storage/index.ts";
 import type { SnapshotNode } from "../../wire/index.ts";
-import type { SnapshotReceiver } from "../archiver/ensemble-source.ts";
 import { BackupError } from "../backup-error.ts";
 import type { ArchiveStore } from "../stores/store.ts";
 import { encodeLog, momentOfTxn } from "./log-content.ts";
 import { formatManifest, type BasePart, type Lineage, type Manifest } from "./manifest-format.ts";
-import { baseFolder } from "./object-names-format.ts";
+import { baseFolder } from "../names/object-names-format.ts";
 import { StampReader, type EarlierSnapshot } from "./stamps.ts";
+
+/** Receives the body of a snapshot. */
+export interface SnapshotReceiver {
+  /** Takes a piece; returns false if no more should be read until `onDrain` calls back. */
+  write(chunk: Buffer): boolean;
+  onDrain(resume: () => void): void;
+  /** Gets each node of the body. */
+  node(node: SnapshotNode): void;
+  end(): void;
+}
 
 /** The snapshot does not know its digest: the transactions after it carry theirs. */
 const NO_DIGEST = { zxid: 0n, version: 2, digest: 0n };

@@ -3,10 +3,10 @@
  * a copy of the disks that nothing tells from the original. Archivers of format 1 did not.
  */
 import { zxidCounter } from "../../wire/index.ts";
-import { spellMoment, type Moment } from "../moments/moment.ts";
-import { findKnownMoments, momentOfBase } from "../moments/moments.ts";
+import { spellMoment, type Moment } from "../names/moment.ts";
+import { findKnownMoments, momentOfBase } from "./restorable-moments.ts";
 import type { Archive } from "./archive.ts";
-import type { Segment } from "./object-names-format.ts";
+import type { Segment } from "../names/object-names-format.ts";
 
 /** Two moments that cannot be of one history. */
 export interface Fork {

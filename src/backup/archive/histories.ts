@@ -11,7 +11,7 @@ import {
   parseOldSegmentName,
   parseSeenName,
   parseSegmentName,
-} from "./object-names-format.ts";
+} from "../names/object-names-format.ts";
 import { formatOrigin, hasOtherId, hasOtherMembers, readOriginNote } from "./origin.ts";
 import type { Origin } from "./origin.ts";
 

@@ -1,7 +1,7 @@
 /** The content of a log object: a log file of ZooKeeper, compressed with zstd. */
 import { promisify } from "node:util";
 import { constants, zstdCompress, zstdDecompress } from "node:zlib";
-import { errnoOf, formatLimit, toError } from "../../base/index.ts";
+import { errnoOf, formatLimit } from "../../base/index.ts";
 import {
   LOG_HEADER_BYTES,
   checkLogHeader,
@@ -19,9 +19,9 @@ import {
   readTxnHeader,
 } from "../../wire/index.ts";
 import { BackupError } from "../backup-error.ts";
-import type { Moment } from "../moments/moment.ts";
-import { OBJECT_BYTES_MAX, readWhole, type ArchiveStore } from "../stores/store.ts";
-import { parseBaseName, type Segment } from "./object-names-format.ts";
+import type { Moment } from "../names/moment.ts";
+import { OBJECT_BYTES_MAX, damagedObject, readWhole, type ArchiveStore } from "../stores/store.ts";
+import { parseBaseName, type Segment } from "../names/object-names-format.ts";
 
 const compress = promisify(zstdCompress);
 const decompress = promisify(zstdDecompress);
@@ -111,9 +111,4 @@ export function isLocked(error: unknown): boolean {
 
 export function misplaced(store: ArchiveStore, name: string): BackupError {
   return damagedObject(store, name, "it has other transactions than its name tells");
-}
-
-export function damagedObject(store: ArchiveStore, name: string, cause: unknown): BackupError {
-  const reason = toError(cause).message;
-  return new BackupError("damaged", `Cannot use '${name}' in ${store.title}: ${reason}`, { cause });
 }

@@ -1,7 +1,7 @@
 /** The manifest of a base: what it holds, the checksums of its parts, and whose history it is. */
 import { createHash } from "node:crypto";
 import { formatHex } from "../../wire/index.ts";
-import { parseBaseName } from "./object-names-format.ts";
+import { parseBaseName } from "../names/object-names-format.ts";
 import { readOrigin, type Origin } from "./origin.ts";
 import type { Stamps } from "./stamps.ts";
 

@@ -1,12 +1,12 @@
 /** Reads what a store has of one history, from its listing and its manifests. */
 import { BackupError } from "../backup-error.ts";
-import { compareZxids } from "../moments/moment.ts";
-import { usableBases } from "../moments/moments.ts";
-import { isReached, type WantedMoment } from "../moments/wanted-moment.ts";
+import { compareZxids } from "../names/moment.ts";
+import { damagedObject } from "../stores/store.ts";
+import { usableBases } from "./restorable-moments.ts";
+import { isReached, type WantedMoment } from "../names/wanted-moment.ts";
 import { inBatches } from "../stores/in-batches.ts";
 import { listNames, readWhole, type ArchiveStore, type StoredObject } from "../stores/store.ts";
 import { latestTimeUpTo, withDamage, type Archive, type Damage } from "./archive.ts";
-import { damagedObject } from "./log-content.ts";
 import { parseManifest, partsOf, type Manifest } from "./manifest-format.ts";
 import {
   isManifestName,
@@ -16,8 +16,8 @@ import {
   parseSegmentName,
   parseVerifiedName,
   segmentsFrom,
-} from "./object-names-format.ts";
-import type { BaseName, Segment } from "./object-names-format.ts";
+} from "../names/object-names-format.ts";
+import type { BaseName, Segment } from "../names/object-names-format.ts";
 import { describeOldSegments, type OldSegmentOptions } from "./old-segments.ts";
 
 export interface OpenOptions extends OldSegmentOptions {

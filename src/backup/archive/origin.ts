@@ -1,12 +1,16 @@
 /** The servers that a history came from. A copy of their disks differs only in its addresses. */
-import type { Leader } from "../archiver/ensemble-source.ts";
 import { readWhole, type ArchiveStore } from "../stores/store.ts";
 
-export type Origin = Pick<Leader, "historyId" | "members">;
+export interface Origin {
+  /** The identity of the history. Null for ZooKeeper servers. */
+  readonly historyId: string | null;
+  /** `host:port` of each voter's quorum port, or the port and folder of a standalone server. */
+  readonly members: readonly string[];
+}
 
 export const UNKNOWN_ORIGIN: Origin = { historyId: null, members: [] };
 
-export function originOf({ historyId, members }: Leader): Origin {
+export function originOf({ historyId, members }: Origin): Origin {
   return { historyId, members };
 }
 

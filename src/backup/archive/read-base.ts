@@ -5,10 +5,10 @@ import { createZstdDecompress } from "node:zlib";
 import { SnapshotFileDecoder } from "../../storage/index.ts";
 import type { SnapshotNode, SnapshotSink } from "../../wire/index.ts";
 import { BackupError } from "../backup-error.ts";
-import type { ArchiveStore } from "../stores/store.ts";
+import { damagedObject, type ArchiveStore } from "../stores/store.ts";
 import { UnusableObject } from "./archive-reader.ts";
 import type { Damage } from "./archive.ts";
-import { damagedObject, lastMomentOf, misplaced, readLog } from "./log-content.ts";
+import { lastMomentOf, misplaced, readLog } from "./log-content.ts";
 import { partsOf, type BasePart, type Manifest } from "./manifest-format.ts";
 
 /** @throws UnusableObject; `sink` may have got a part of the snapshot by then. */

@@ -1,12 +1,12 @@
 /** Reads the archived transactions of a history, once and in order, past holes and damage. */
 import { toError } from "../../base/index.ts";
 import { payloadZxid } from "../../wire/index.ts";
-import { compareZxids } from "../moments/moment.ts";
-import { chainFrom } from "../moments/moments.ts";
+import { compareZxids } from "../names/moment.ts";
+import { chainFrom } from "./restorable-moments.ts";
 import type { ArchiveReader } from "./archive-reader.ts";
 import type { Archive } from "./archive.ts";
 import { isLocked, lastMomentOf, momentOfTxn, readLog } from "./log-content.ts";
-import type { Segment } from "./object-names-format.ts";
+import type { Segment } from "../names/object-names-format.ts";
 import { readSegments } from "./read-logs.ts";
 
 export interface ArchivedTxn {

@@ -4,7 +4,7 @@
  */
 import { inBatches } from "../stores/in-batches.ts";
 import { listNames, type ArchiveStore } from "../stores/store.ts";
-import { parseSeenName, seenName, type SeenNote } from "./object-names-format.ts";
+import { parseSeenName, seenName, type SeenNote } from "../names/object-names-format.ts";
 import { formatOrigin, type Origin } from "./origin.ts";
 
 export async function listNotes(store: ArchiveStore, ensemble: string): Promise<SeenNote[]> {

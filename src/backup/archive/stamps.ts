@@ -5,7 +5,7 @@
  * They tell no path and no value, so an archiver without a private key can compare them.
  */
 import { isZooKeeperPath, type SnapshotNode } from "../../wire/index.ts";
-import type { Moment } from "../moments/moment.ts";
+import type { Moment } from "../names/moment.ts";
 
 export interface Stamps {
   /** The lowest hashes, in ascending order. Every stamp with a hash up to the last one is here. */

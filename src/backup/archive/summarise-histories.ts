@@ -1,6 +1,6 @@
 /** Tells of each history in a store whose it is, and which times it has. It needs no key. */
 import { toError } from "../../base/index.ts";
-import { findRanges } from "../moments/moments.ts";
+import { findRanges } from "./restorable-moments.ts";
 import type { ArchiveStore } from "../stores/store.ts";
 import type { Archive } from "./archive.ts";
 import { listHistories, membersOfFamily } from "./histories.ts";

@@ -4,15 +4,15 @@
  */
 import { toError, type Clock } from "../../base/index.ts";
 import { formatHex } from "../../wire/index.ts";
-import { BaseWriter } from "../archive/base-writer.ts";
+import { BaseWriter, type SnapshotReceiver } from "../archive/base-writer.ts";
 import { momentOfTxn } from "../archive/log-content.ts";
 import type { Lineage, Manifest } from "../archive/manifest-format.ts";
 import type { EarlierSnapshot, StampReader } from "../archive/stamps.ts";
 import { BackupError } from "../backup-error.ts";
-import type { Moment } from "../moments/moment.ts";
-import { momentOfBase } from "../moments/moments.ts";
+import type { Moment } from "../names/moment.ts";
+import { momentOfBase } from "../archive/restorable-moments.ts";
 import type { ArchiveStore } from "../stores/store.ts";
-import type { Leader, OpenTail, SnapshotReceiver, TailReceiver } from "./ensemble-source.ts";
+import type { Leader, OpenTail, TailReceiver } from "./ensemble-source.ts";
 import { SegmentWriter } from "./segment-writer.ts";
 import type { TailStart } from "./tail.ts";
 

@@ -7,10 +7,10 @@ import { LIMITS } from "../../health/index.ts";
 import { zxidCounter, zxidEpoch } from "../../wire/index.ts";
 import type { Manifest } from "../archive/manifest-format.ts";
 import { openArchive } from "../archive/open-archive.ts";
-import type { Moment } from "../moments/moment.ts";
-import { findRanges, usableBases, type MomentRange } from "../moments/moments.ts";
+import type { Moment } from "../names/moment.ts";
+import { findRanges, usableBases, type MomentRange } from "../archive/restorable-moments.ts";
 import type { ArchiveStore } from "../stores/store.ts";
-import type { ArchiverTask, UpkeepEvent } from "../upkeep/upkeep-event.ts";
+import type { ArchiverTask, UpkeepEvent } from "./upkeep-event.ts";
 import type { ArchiverEvent } from "./archiver.ts";
 
 /** The page `/status`. Times are in ISO format, and null while they are unknown. */

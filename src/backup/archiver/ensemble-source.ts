@@ -1,26 +1,13 @@
 /** What an archiver needs from an ensemble, however it gets there. */
-import type { SnapshotNode } from "../../wire/index.ts";
+import type { SnapshotReceiver } from "../archive/base-writer.ts";
+import type { Origin } from "../archive/origin.ts";
 import type { TailHandlers } from "./tail.ts";
 
 /** The server that lets an archiver follow. */
-export interface Leader {
+export interface Leader extends Origin {
   /** The identity that keeps out the servers of other ensembles; null if there is none. */
   readonly ensembleId: string | null;
-  /** The identity of its history. Null for ZooKeeper servers. */
-  readonly historyId: string | null;
   readonly epoch: number;
-  /** `host:port` of each voter's quorum port, or the port and folder of a standalone server. */
-  readonly members: readonly string[];
-}
-
-/** Receives the body of a snapshot. */
-export interface SnapshotReceiver {
-  /** Takes a piece; returns false if no more should be read until `onDrain` calls back. */
-  write(chunk: Buffer): boolean;
-  onDrain(resume: () => void): void;
-  /** Gets each node of the body. */
-  node(node: SnapshotNode): void;
-  end(): void;
 }
 
 /** Receives what a leader sends. */

@@ -5,7 +5,7 @@ import { findFork } from "../archive/find-fork.ts";
 import { openArchive } from "../archive/open-archive.ts";
 import { originOf } from "../archive/origin.ts";
 import { listNotes, replaceNotes } from "../archive/seen-notes.ts";
-import { findRanges } from "../moments/moments.ts";
+import { findRanges } from "../archive/restorable-moments.ts";
 import type { ArchiveLink } from "./archive-link.ts";
 
 /** Pause between two rounds of notes and removals, in ms. */

@@ -9,7 +9,7 @@ import { originOf } from "../archive/origin.ts";
 import { checkBase } from "../archive/read-base.ts";
 import { readSegments } from "../archive/read-logs.ts";
 import { BackupError } from "../backup-error.ts";
-import { chainFrom, findRanges, usableBases } from "../moments/moments.ts";
+import { chainFrom, findRanges, usableBases } from "../archive/restorable-moments.ts";
 import { describeDamage } from "../moments/refuse-moment.ts";
 import type { ArchiveStore } from "../stores/store.ts";
 import { ArchiveLink, OtherHistoryError, type ArchivePlace } from "./archive-link.ts";

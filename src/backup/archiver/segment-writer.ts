@@ -3,7 +3,7 @@
  * one ensemble without knowing of each other. Their segments overlap, and readers take either.
  */
 import { SegmentRun } from "../archive/segment-run.ts";
-import type { Moment } from "../moments/moment.ts";
+import type { Moment } from "../names/moment.ts";
 import type { ArchiveStore } from "../stores/store.ts";
 import { RecentSegments } from "./recent-segments.ts";
 

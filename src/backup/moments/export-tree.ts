@@ -7,7 +7,7 @@ import type { ArchiveStore } from "../stores/store.ts";
 import { readMoment } from "./read-moment.ts";
 import type { ServerTree } from "./read-server-moment.ts";
 import type { Rebuilt } from "./rebuild-tree.ts";
-import type { WantedMoment } from "./wanted-moment.ts";
+import type { WantedMoment } from "../names/wanted-moment.ts";
 
 const kinds = {
   [NodeKind.persistent]: "persistent",

@@ -7,7 +7,7 @@ import type { Archive } from "../archive/archive.ts";
 import { describeFork, findFork } from "../archive/find-fork.ts";
 import type { Manifest } from "../archive/manifest-format.ts";
 import { BackupError } from "../backup-error.ts";
-import { spellMoment, type Moment } from "./moment.ts";
+import { spellMoment, type Moment } from "../names/moment.ts";
 import {
   chainFrom,
   findKnownEnd,
@@ -17,9 +17,9 @@ import {
   holds,
   usableBases,
   type MomentRange,
-} from "./moments.ts";
+} from "../archive/restorable-moments.ts";
 import { refuseAround } from "./refuse-moment.ts";
-import type { WantedMoment } from "./wanted-moment.ts";
+import type { WantedMoment } from "../names/wanted-moment.ts";
 
 export interface RestorePlan {
   readonly base: Manifest;

@@ -9,7 +9,7 @@ import { forceMoment } from "./force-moment.ts";
 import { planRestore, type RestorePlan } from "./plan-restore.ts";
 import { Replay, type Rebuilt } from "./rebuild-tree.ts";
 import { describeDamage } from "./refuse-moment.ts";
-import type { WantedMoment } from "./wanted-moment.ts";
+import type { WantedMoment } from "../names/wanted-moment.ts";
 
 /** @throws BackupError that names the nearest moments which can be read. */
 export async function readMoment(

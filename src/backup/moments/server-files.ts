@@ -16,7 +16,7 @@ import {
 import { FileError } from "../../system/files/index.ts";
 import { JuteReader, readTxnHeader } from "../../wire/index.ts";
 import { BackupError } from "../backup-error.ts";
-import type { Moment } from "./moment.ts";
+import type { Moment } from "../names/moment.ts";
 
 /** A log or a snapshot, with the zxid in its name. */
 export interface ServerFile {

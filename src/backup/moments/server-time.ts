@@ -2,7 +2,7 @@
 import { formatHex } from "../../wire/index.ts";
 import { BackupError } from "../backup-error.ts";
 import type { Bound } from "./bounded-recovery.ts";
-import type { Moment } from "./moment.ts";
+import type { Moment } from "../names/moment.ts";
 import { walkLogs, type ServerFiles } from "./server-files.ts";
 
 /** The bound of a time. */

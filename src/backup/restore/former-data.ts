@@ -10,8 +10,8 @@ import type { DataTree } from "../../tree/index.ts";
 import { WireError, zxidEpoch, type SnapshotSink } from "../../wire/index.ts";
 import { isServerFolder, listServerFiles, walkLogs } from "../moments/server-files.ts";
 import type { ServerFile, ServerFiles } from "../moments/server-files.ts";
-import { isAsideName } from "./aside-folders.ts";
-import { readRestoredNote } from "./restored-folder.ts";
+import { isAsideName } from "../moments/aside-folders.ts";
+import { readRestoredNote } from "../moments/restored-folder.ts";
 import { noteCounters } from "./settle-tree.ts";
 
 export class FormerData {

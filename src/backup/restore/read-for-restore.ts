@@ -8,11 +8,11 @@ import { openArchive } from "../archive/open-archive.ts";
 import { visitNodes } from "../archive/read-base.ts";
 import { readTransactions } from "../archive/read-history.ts";
 import { StampReader, shareStamps, type Stamps } from "../archive/stamps.ts";
-import type { Moment } from "../moments/moment.ts";
-import { chainFrom, findKnownEnd, usableBases } from "../moments/moments.ts";
+import type { Moment } from "../names/moment.ts";
+import { chainFrom, findKnownEnd, usableBases } from "../archive/restorable-moments.ts";
 import { rebuildMoment } from "../moments/read-moment.ts";
 import { describeDamage } from "../moments/refuse-moment.ts";
-import type { WantedMoment } from "../moments/wanted-moment.ts";
+import type { WantedMoment } from "../names/wanted-moment.ts";
 import type { ArchiveStore } from "../stores/store.ts";
 import { noteCounters } from "./settle-tree.ts";
 

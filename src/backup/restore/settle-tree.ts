@@ -17,11 +17,10 @@ import {
   OpCode,
   type Txn,
 } from "../../wire/index.ts";
+import { MARK_PATH } from "../moments/restored-folder.ts";
 
 /** Name of the nodes that exist only to raise a counter. */
 const COUNTER_NAME = ".ensemble-restore";
-
-export const MARK_PATH = "/zookeeper";
 
 /**
  * @param epoch above all epochs that a client may have seen.

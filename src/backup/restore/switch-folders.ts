@@ -15,7 +15,7 @@ import { SWITCH_GUARD_NAME, VERSION_FOLDER, parseLogNames } from "../../storage/
 import type { Folder } from "../../storage/index.ts";
 import { FileError } from "../../system/files/index.ts";
 import { BackupError } from "../backup-error.ts";
-import { ASIDE_NOTE_NAME, formatAsideNote, isAsideName } from "./aside-folders.ts";
+import { ASIDE_NOTE_NAME, formatAsideNote, isAsideName } from "../moments/aside-folders.ts";
 
 /** A server's `dataDir` and `dataLogDir`; the same object if they are one folder. */
 export interface ServerFolders {

@@ -8,7 +8,7 @@ import type { Stats } from "node:fs";
 import type { FileHandle } from "node:fs/promises";
 import { errnoOf } from "../../base/index.ts";
 import { FileError, PRIVATE_FILE_MODE } from "../../system/files/index.ts";
-import { isObjectName } from "../archive/object-names-format.ts";
+import { isObjectName } from "../names/object-names-format.ts";
 import { readEntries, statIn } from "./folder-walk.ts";
 
 const GROUP = 0o070;

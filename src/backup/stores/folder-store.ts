@@ -9,7 +9,7 @@ import { link, mkdir, open, rename, rmdir, unlink } from "node:fs/promises";
 import path from "node:path";
 import { cannotSyncFolder, errnoOf } from "../../base/index.ts";
 import { FileError } from "../../system/files/index.ts";
-import { isObjectName } from "../archive/object-names-format.ts";
+import { isObjectName } from "../names/object-names-format.ts";
 import { BackupError } from "../backup-error.ts";
 import { FolderRights, applyGrant, creationModeOf, type Grant } from "./folder-rights.ts";
 import { readEntries, statIn, walkFiles } from "./folder-walk.ts";

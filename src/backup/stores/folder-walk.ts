@@ -8,7 +8,7 @@ import { readdir } from "node:fs/promises";
 import path from "node:path";
 import { errnoOf } from "../../base/index.ts";
 import { FileError } from "../../system/files/index.ts";
-import { isFolderName, isObjectName } from "../archive/object-names-format.ts";
+import { isFolderName, isObjectName } from "../names/object-names-format.ts";
 
 /** Nothing is there, a link leads nowhere, or a file is in the place of a folder. */
 const ABSENT = ["ENOENT", "ELOOP", "ENOTDIR"];

@@ -8,11 +8,11 @@
  */
 import { createHash, hkdfSync, randomBytes } from "node:crypto";
 import { ByteSource, SealError, openFrames, sealFrames } from "../../system/files/index.ts";
-import { damagedObject } from "../archive/log-content.ts";
 import { BackupError } from "../backup-error.ts";
 import { formatSealHeader, readSealHeader, type SealHeader } from "./seal-header.ts";
 import type { Identity, Recipient } from "./seal-keys.ts";
 import { readIfExists, type ArchiveStore, type LogEnd, type StoredObject } from "./store.ts";
+import { damagedObject } from "./store.ts";
 import { unwrapKey, wrapKey } from "./wrap-key.ts";
 
 /** An object that shows that the archive is encrypted. */

@@ -1,4 +1,5 @@
 /** The interface of the places where an archive can be. */
+import { toError } from "../../base/index.ts";
 import { readStream } from "../../system/index.ts";
 import { BackupError } from "../backup-error.ts";
 
@@ -94,4 +95,9 @@ export async function readWhole(
     const message = `Cannot use '${name}' in ${store.title}: ${cause.message}`;
     throw new BackupError("damaged", message, { cause });
   }
+}
+
+export function damagedObject(store: ArchiveStore, name: string, cause: unknown): BackupError {
+  const reason = toError(cause).message;
+  return new BackupError("damaged", `Cannot use '${name}' in ${store.title}: ${reason}`, { cause });
 }

@@ -6,7 +6,7 @@ import { payloadZxid } from "../../wire/index.ts";
 import type { Archive } from "../archive/archive.ts";
 import { findFork } from "../archive/find-fork.ts";
 import { findTurns, lastMomentOf, momentOfTxn } from "../archive/log-content.ts";
-import type { Segment } from "../archive/object-names-format.ts";
+import type { Segment } from "../names/object-names-format.ts";
 import { openArchive } from "../archive/open-archive.ts";
 import { readSegments, type ReadSegment } from "../archive/read-logs.ts";
 import { SegmentRun } from "../archive/segment-run.ts";

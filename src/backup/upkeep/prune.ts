@@ -15,7 +15,7 @@ import {
   parseMarkName,
   parsePrunedName,
   prunedName,
-} from "../archive/object-names-format.ts";
+} from "../names/object-names-format.ts";
 import { listUnfinished, openArchive } from "../archive/open-archive.ts";
 import { checkBase } from "../archive/read-base.ts";
 import { inBatches } from "../stores/in-batches.ts";

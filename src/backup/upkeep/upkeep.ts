@@ -12,7 +12,7 @@ import type { Drilled } from "./drill.ts";
 import type { Retention } from "./plan-pruning.ts";
 import { prune } from "./prune.ts";
 import type { Schedule } from "./schedule.ts";
-import type { ArchiverTask, UpkeepEvent } from "./upkeep-event.ts";
+import type { ArchiverTask, UpkeepEvent } from "../archiver/upkeep-event.ts";
 
 interface DrillOrder {
   readonly ensemble: string;

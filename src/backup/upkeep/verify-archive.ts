@@ -6,7 +6,7 @@ import { describeFork, findFork } from "../archive/find-fork.ts";
 import { isLocked } from "../archive/log-content.ts";
 import { checkBase } from "../archive/read-base.ts";
 import { readSegments } from "../archive/read-logs.ts";
-import { compareZxids, spellMoment } from "../moments/moment.ts";
+import { compareZxids, spellMoment } from "../names/moment.ts";
 import {
   chainFrom,
   findKnownEnd,
@@ -14,7 +14,7 @@ import {
   momentOfBase,
   usableBases,
   type MomentRange,
-} from "../moments/moments.ts";
+} from "../archive/restorable-moments.ts";
 import { Replay } from "../moments/rebuild-tree.ts";
 import type { ArchiveStore } from "../stores/store.ts";
 

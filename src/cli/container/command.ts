@@ -1,8 +1,8 @@
 /** `ensemble container`: runs a server that is set up as one of ZooKeeper's images would be. */
 import { Option, type Command } from "commander";
+import { IMAGE_NAMES } from "../../container/image.ts";
 import { addExamples } from "../shared/examples.ts";
 import { addServeOptions } from "../shared/serve.ts";
-import { IMAGE_NAMES } from "./image.ts";
 import type { ContainerDeps, ContainerFlags } from "./run.ts";
 
 /** Adds the command to `program`. */

@@ -2,13 +2,11 @@
 import { existsSync } from "node:fs";
 import { EnsembleError } from "../../base/index.ts";
 import { readLaunch, type ServerConfig } from "../../config/index.ts";
+import { chooseImage, prepareContainer, protectRoot } from "../../container/index.ts";
+import type { ImageName } from "../../container/index.ts";
 import type { Environment } from "../../system/index.ts";
 import { askOwnServer, ownPortOf } from "../shared/ask-own-server.ts";
 import { serve, whenStopWanted, type ServeDeps, type ServeFlags } from "../shared/serve.ts";
-import { chooseImage } from "./choose-image.ts";
-import type { ImageName } from "./image.ts";
-import { prepareContainer } from "./prepare.ts";
-import { protectRoot } from "./protect-root.ts";
 
 export interface ContainerDeps extends ServeDeps {
   readonly env: Environment;
@@ -51,7 +49,7 @@ export async function runContainer(
       stopWanted,
       readConfig,
       hasWarned: true,
-      accompany: (_, log) => protectRoot(config, rootUsers, log),
+      accompany: (_, log) => protectRoot(config.dataDir, ownPortOf(config), rootUsers, log),
     },
     deps,
   );

@@ -1,7 +1,7 @@
 /** Loads a configuration with all that ZooKeeper's launchers would add to it. */
 import { generalWarning, loadMeantConfig, readLaunch } from "../../config/index.ts";
 import type { ServerConfig, Variables } from "../../config/index.ts";
-import { imageVariables } from "../shared/image-variables.ts";
+import { imageVariables } from "../../container/image-variables.ts";
 import type { ServeDeps } from "../shared/serve.ts";
 
 /** @param properties - the text after each `-D`. @throws ConfigError */

@@ -1,19 +1,18 @@
 /** Answers the calls of the page Clients. */
-import { postAdmin } from "../admin-access.ts";
-import { AnswerCache } from "../answer-cache.ts";
+import { AnswerCache, askSession, findSession, listClients } from "../../admin/actions/index.ts";
+import { postAdmin, reachServers, readListing } from "../../admin/actions/index.ts";
+import { formatHex } from "../../wire/index.ts";
 import type { EphemeralsView, clientCalls } from "../api/clients.ts";
 import type { EnsembleContext } from "../ensemble-context.ts";
 import type { Handlers } from "../handler.ts";
-import { reachServers } from "../reach-servers.ts";
-import { readListing } from "./ask-by-words.ts";
-import { askSession } from "./ask-sessions.ts";
-import { findSession } from "./find-session.ts";
-import { listClients } from "./list-clients.ts";
 
 const PATHS_MAX = 500;
 
 export const clientHandlers: Handlers<typeof clientCalls> = {
-  clients: (input, { ensemble }) => listClients(ensemble, input),
+  clients: async (input, { ensemble }) => ({
+    ...(await listClients(ensemble, input)),
+    own: ensemble.readerId === null ? null : formatHex(ensemble.readerId),
+  }),
 
   async ephemerals({ session }, { ensemble }) {
     let reason = "no server serves at the moment";

@@ -1,7 +1,7 @@
 /** Answers the calls of the pages Load and Checks. All users share the questions to the servers. */
 import { setTimeout as delay } from "node:timers/promises";
+import { AnswerCache } from "../../admin/actions/index.ts";
 import { sampleLoad, sumLoad, type Load } from "../../diagnose/index.ts";
-import { AnswerCache } from "../answer-cache.ts";
 import type { diagnosisCalls } from "../api/diagnosis.ts";
 import type { EnsembleContext } from "../ensemble-context.ts";
 import type { Handlers } from "../handler.ts";

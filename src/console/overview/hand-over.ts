@@ -1,17 +1,13 @@
 /** Finds the members that can take over the leadership, and hands it over. */
+import { APACHE_CANNOT_HAND_OVER, postAdmin } from "../../admin/actions/index.ts";
 import { adminOf, type AdminAddress, type AskOptions } from "../../admin/index.ts";
 import { assertDefined } from "../../base/index.ts";
 import { describeProblem, reportOf } from "../../diagnose/index.ts";
-import { postAdmin } from "../admin-access.ts";
 import type { Unavailable } from "../api/call.ts";
 import type { HandOverChoice } from "../api/overview.ts";
 import { ConsoleError } from "../console-error.ts";
 import type { Context } from "../handler.ts";
 import { StatusPoller, type StatusSnapshot } from "./status-poller.ts";
-
-export const APACHE_CANNOT_HAND_OVER =
-  "Apache ZooKeeper cannot hand over the leadership. To move it, restart the leader: " +
-  "clients must then connect again";
 
 export function offerHandOver({
   status,

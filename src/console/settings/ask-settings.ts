@@ -1,9 +1,9 @@
 /** Gets one server's settings: from Ensemble's command `settings`, or the few that `conf` tells. */
+import { askEnsemble, type Server } from "../../admin/actions/index.ts";
 import { askAdmin, askWord, failure, parseConf, textsOf, warningsIn } from "../../admin/index.ts";
 import type { Answer } from "../../admin/index.ts";
 import { showEntry, readReportedProperties, seriousWarnings } from "../../config/index.ts";
 import { findConfigKey } from "../../config/keys/index.ts";
-import { askEnsemble, type Server } from "../reach-servers.ts";
 import type { ReportedSettings, ReportedValue } from "./join-settings.ts";
 
 export async function askSettings(server: Server): Promise<Answer<ReportedSettings>> {

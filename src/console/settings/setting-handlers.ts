@@ -1,8 +1,8 @@
 /** Answers the call of the page Settings. */
-import { AnswerCache } from "../answer-cache.ts";
+import { AnswerCache, gapsOf, reachServers } from "../../admin/actions/index.ts";
+import type { UnavailableServer } from "../../admin/actions/index.ts";
 import type { settingCalls } from "../api/settings.ts";
 import type { Handlers } from "../handler.ts";
-import { gapsOf, reachServers, type UnavailableServer } from "../reach-servers.ts";
 import { askSettings } from "./ask-settings.ts";
 import { joinSettings, type ReportedSettings } from "./join-settings.ts";
 

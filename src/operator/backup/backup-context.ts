@@ -7,7 +7,7 @@ import { readFields, type Ensemble } from "../api/index.ts";
 import { findAdditionProblems } from "../desired/addition-problems.ts";
 import type { BackupContext } from "../desired/backup-children.ts";
 import { RESERVED_IN_BACKUPS } from "../desired/backup-pods.ts";
-import { ENSEMBLE } from "../reconcile/resources.ts";
+import { ENSEMBLE } from "../objects/resources.ts";
 import { readOwner, readStatus } from "./backup-object.ts";
 import type { OwnedChildren } from "./owned-children.ts";
 import { BACKUP, STORE } from "./resources.ts";

@@ -12,10 +12,10 @@ import type {
   WorkResult,
 } from "../../kube/index.ts";
 import type { RestoreSpec } from "../api/backup-schemas.ts";
+import { recordEvent } from "../objects/record-event.ts";
 import { OperatorError } from "../operator-error.ts";
 import type { OfferedRestore } from "../plan/ensemble-wanted.ts";
-import { ENSEMBLE } from "../reconcile/resources.ts";
-import { tell } from "../reconcile/status/action-events.ts";
+import { ENSEMBLE } from "../objects/resources.ts";
 import { Refusal, type BackupTools } from "./backup-context.ts";
 import { readOwner, report, warningOf, type Report } from "./backup-object.ts";
 import { askPod } from "./backup-pods.ts";
@@ -171,7 +171,7 @@ export class BackupController {
     const { client, events, timers } = this.#options;
     if (next !== null) {
       await report(client, type, object, { ...next, wallMs: timers.wallMs() });
-      tell(events, object, warningOf(object, next));
+      recordEvent(events, object, warningOf(object, next));
     }
     return dueInMs < (result.requeueAfterMs ?? Infinity) ? { requeueAfterMs: dueInMs } : result;
   }

@@ -3,8 +3,8 @@ import type { EventNote, KubeClient, KubeObject, ResourceType } from "../../kube
 import type { MomentStatus, PhaseStatus } from "../api/backup-status.ts";
 import type { ConditionStatus } from "../api/conditions.ts";
 import type { BackupOwner } from "../desired/backup-children.ts";
-import { canonicalJson } from "../reconcile/children/canonical-json.ts";
-import { FIELD_MANAGER } from "../reconcile/resources.ts";
+import { canonicalJson } from "../objects/canonical-json.ts";
+import { FIELD_MANAGER } from "../objects/resources.ts";
 
 /** What the operator reports about an object. */
 export interface Report {

@@ -3,8 +3,8 @@ import { formatHost } from "../../base/index.ts";
 import { POD, type KubeObject, type ObjectCache } from "../../kube/index.ts";
 import { readAnswer } from "../../system/index.ts";
 import { BACKUP_CONTAINER, BACKUP_PORT } from "../desired/backup-pods.ts";
-import { nodeNameOf } from "../reconcile/observe/observe-pods.ts";
-import { commandErrorOf } from "../reconcile/observe/pod-words.ts";
+import { nodeNameOf } from "../objects/cluster-reader.ts";
+import { commandErrorOf } from "../objects/pod-failures.ts";
 
 const ANSWER_MS_MAX = 5000;
 

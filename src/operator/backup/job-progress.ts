@@ -1,6 +1,6 @@
 /** How far a Job has come that has left no result yet. */
 import type { KubeObject } from "../../kube/index.ts";
-import { findMountFailure } from "../reconcile/observe/pod-words.ts";
+import { findMountFailure } from "../objects/pod-failures.ts";
 import type { BackupTools } from "./backup-context.ts";
 import { troubleOf } from "./backup-pods.ts";
 import { refusalOfJob } from "./pod-refusals.ts";

@@ -5,9 +5,8 @@
  */
 import { KubeError, POD, type KubeObject } from "../../kube/index.ts";
 import { STORE_LABEL } from "../desired/backup-pods.ts";
-import { isOwnedBy } from "../reconcile/children/child-writer.ts";
-import { labelsOf } from "../reconcile/observe/cluster-reader.ts";
-import { isAbandoned, isBeingDeleted } from "../reconcile/observe/observe-pods.ts";
+import { isOwnedBy } from "../objects/child-writer.ts";
+import { isAbandoned, isBeingDeleted, labelsOf } from "../objects/cluster-reader.ts";
 import type { BackupTools } from "./backup-context.ts";
 import { isUnschedulable, lostNodeOf } from "./backup-pods.ts";
 import { JOB } from "./resources.ts";

@@ -1,6 +1,6 @@
 /** Finds out why Kubernetes creates no pod for a backup, in its own words. */
 import type { KubeClient, KubeObject } from "../../kube/index.ts";
-import { readEvents } from "../reconcile/observe/pod-words.ts";
+import { readEvents } from "../objects/pod-failures.ts";
 
 interface DeploymentStatus {
   readonly conditions?: readonly {

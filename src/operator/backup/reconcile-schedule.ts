@@ -4,7 +4,7 @@ import type { ScheduleSpec } from "../api/backup-schemas.ts";
 import { archiverName, buildArchiver } from "../desired/backup-children.ts";
 import { buildArchiverMonitoring, buildArchiverService } from "../desired/backup-monitoring.ts";
 import { buildBackupPolicy } from "../desired/backup-policy.ts";
-import { findMountFailure } from "../reconcile/observe/pod-words.ts";
+import { findMountFailure } from "../objects/pod-failures.ts";
 import { findEnsemble, findStore, type BackupTools } from "./backup-context.ts";
 import { readOwner, type Report } from "./backup-object.ts";
 import { findPod, isReady, isUnschedulable, lostNodeOf, troubleOf } from "./backup-pods.ts";

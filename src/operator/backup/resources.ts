@@ -1,7 +1,7 @@
 /** The kinds of objects that backups need, and those that the operator caches for them. */
 import { NETWORK_POLICY, POD, typeOf } from "../../kube/index.ts";
 import type { CachedType, ObjectName, ResourceType } from "../../kube/index.ts";
-import { ENSEMBLE } from "../reconcile/resources.ts";
+import { ENSEMBLE } from "../objects/resources.ts";
 
 const OURS = "app.kubernetes.io/name=ensemble-backup";
 

@@ -2,7 +2,7 @@
 import type { Timers } from "../../system/index.ts";
 import type { Owner } from "../desired/index.ts";
 import { TLS_USES, needsCertificates } from "../desired/tls.ts";
-import type { ClusterReader } from "../reconcile/observe/cluster-reader.ts";
+import type { ClusterReader } from "../objects/cluster-reader.ts";
 import { readTlsSecrets, type TlsSecrets } from "./read-secrets.ts";
 
 /** The age at which Secrets are read again: if something is wrong, the user's, and only our own. */

@@ -8,8 +8,8 @@ import type { Owner } from "../desired/index.ts";
 import { memberTlsName, ownAuthorityName, requiredHost, tlsEntries } from "../desired/tls.ts";
 import type { TlsUse } from "../desired/tls.ts";
 import { OperatorError } from "../operator-error.ts";
-import { assertOurs } from "../reconcile/children/child-writer.ts";
-import { annotationsOf, type ClusterReader } from "../reconcile/observe/cluster-reader.ts";
+import { assertOurs } from "../objects/child-writer.ts";
+import { annotationsOf, type ClusterReader } from "../objects/cluster-reader.ts";
 import { StoreError, checkStores, parseStores, type StoreEntries, type Stores } from "./stores.ts";
 
 /** A Secret from which members get a certificate. */

@@ -19,7 +19,7 @@ import {
 } from "../desired/tls.ts";
 import { renderSettings } from "../member-settings.ts";
 import type { CertificateAction } from "../plan/ensemble-action.ts";
-import { annotationsOf } from "../reconcile/observe/cluster-reader.ts";
+import { annotationsOf } from "../objects/cluster-reader.ts";
 import { issueLeaf, issueRoot } from "./issue.ts";
 import { TLS_NOTES, type Mounted, type Source, type TlsSecrets } from "./read-secrets.ts";
 import { formatCertificates, formatKey, type KeyStore } from "./stores.ts";

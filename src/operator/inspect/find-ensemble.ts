@@ -8,8 +8,8 @@ import { Cluster, attempt } from "../../kube/user/index.ts";
 import type { Environment } from "../../system/index.ts";
 import type { Ensemble } from "../api/ensemble.ts";
 import { defaultSpec } from "../api/parse-ensemble.ts";
-import { labelsOf } from "../reconcile/observe/cluster-reader.ts";
-import { ENSEMBLE } from "../reconcile/resources.ts";
+import { labelsOf } from "../objects/cluster-reader.ts";
+import { ENSEMBLE } from "../objects/resources.ts";
 
 /** An ensemble, and the way to it. */
 export interface ClusterEnsemble {

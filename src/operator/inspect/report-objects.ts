@@ -8,7 +8,7 @@ import { ARCHIVES_LABEL } from "../desired/backup-pods.ts";
 import { OPERATOR_LABELS, memberLabels } from "../desired/child.ts";
 import { adminSecretName } from "../desired/identity.ts";
 import { memberTlsName, ownAuthorityName } from "../desired/tls.ts";
-import { OPTIONAL_CHILDREN } from "../reconcile/resources.ts";
+import { OPTIONAL_CHILDREN } from "../objects/resources.ts";
 import { listOf } from "./backup-objects.ts";
 import type { ClusterEnsemble } from "./find-ensemble.ts";
 

@@ -3,8 +3,8 @@
  * those of a killed run, whose members notice this and stop, and those that the system still holds
  * for a connection.
  */
-import { WantedPortsTaken, choosePorts, type MemberPorts, type PortChoice } from "./ports.ts";
-import type { PortClaims } from "./port-claims.ts";
+import { WantedPortsTaken, choosePorts, type MemberPorts } from "../../system/ports/index.ts";
+import type { PortChoice, PortClaims } from "../../system/ports/index.ts";
 
 export interface PortPatience {
   /** Whether the last run was killed. */

@@ -15,7 +15,7 @@ import type { LocalObservation, LocalParts } from "./observe.ts";
 /**
  * Carries out `action`.
  *
- * @throws FileError, or OperatorError PORT_TAKEN, or MEMBERS_REFUSED.
+ * @throws FileError, PortError, or OperatorError MEMBERS_REFUSED.
  */
 export async function carryOut(
   action: EnsembleAction,

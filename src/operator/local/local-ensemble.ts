@@ -7,6 +7,7 @@
 import { randomBytes } from "node:crypto";
 import { toError, type Clock } from "../../base/index.ts";
 import { FileError } from "../../system/files/index.ts";
+import { PortError } from "../../system/ports/index.ts";
 import type { Ensemble } from "../api/index.ts";
 import { saslStepOf } from "../login-settings.ts";
 import {
@@ -140,7 +141,7 @@ export class LocalEnsemble {
    * Opens the folder and claims the ports, but starts nothing yet. Leaves nothing behind if it
    * fails.
    *
-   * @throws FileError, or OperatorError LOCKED, PORT_TAKEN or UNSUPPORTED_CHANGE.
+   * @throws FileError, PortError, or OperatorError LOCKED or UNSUPPORTED_CHANGE.
    */
   static async open(options: LocalEnsembleOptions): Promise<LocalEnsemble> {
     const { onEvent } = options;
@@ -310,7 +311,8 @@ export class LocalEnsemble {
    */
   #noteFailure(action: EnsembleAction, error: unknown): void {
     if (action.kind === "transferLeadership") this.#failedHandOvers.note(action.from);
-    const isKnown = error instanceof OperatorError || error instanceof FileError;
+    const isKnown =
+      error instanceof OperatorError || error instanceof FileError || error instanceof PortError;
     if (!isKnown || this.#quorumSeenMs === null || this.#isStopping) throw error;
     const note = error.message.replaceAll("\n", "; ");
     if (note === this.#refusal) return;

@@ -10,6 +10,8 @@ import { join } from "node:path";
 import { assertDefined, errnoOf } from "../../base/index.ts";
 import { FileError, createFolder, FolderInUseError, lockFolder } from "../../system/files/index.ts";
 import type { FolderLock } from "../../system/files/index.ts";
+import { LOCAL_HOST, PortClaims, choosePorts, renewPorts } from "../../system/ports/index.ts";
+import type { MemberPorts, PortBases, RecordedPorts } from "../../system/ports/index.ts";
 import type { Ensemble } from "../api/index.ts";
 import { OperatorError } from "../operator-error.ts";
 import type { ObservedClaim } from "../plan/ensemble-observed.ts";
@@ -17,11 +19,7 @@ import { sidsOf } from "../plan/ensemble-view.ts";
 import { awaitPorts } from "./await-ports.ts";
 import { newEnsembleState, readEnsembleState, writeEnsembleState } from "./ensemble-state.ts";
 import type { EnsembleState } from "./ensemble-state.ts";
-import { LOCAL_HOST } from "./hosts.ts";
 import { memberPaths, type MemberPaths } from "./member-files.ts";
-import { PortClaims } from "./port-claims.ts";
-import { choosePorts, renewPorts } from "./ports.ts";
-import type { MemberPorts, PortBases, RecordedPorts } from "./ports.ts";
 
 /** The ensemble to open the folder for, and its options. */
 export interface LocalFolderOptions {
@@ -62,7 +60,7 @@ export class LocalFolder {
     this.#keepPorts(ports);
   }
 
-  /** @throws FileError, or OperatorError LOCKED, PORT_TAKEN or UNSUPPORTED_CHANGE */
+  /** @throws FileError, PortError, or OperatorError LOCKED or UNSUPPORTED_CHANGE */
   static async open(options: LocalFolderOptions): Promise<LocalFolder> {
     const { ensemble, folder } = options;
     const { namespace, name } = ensemble.metadata;
@@ -113,7 +111,7 @@ export class LocalFolder {
   /**
    * Chooses ports for members that will be added. The next `record()` writes them down.
    *
-   * @throws OperatorError PORT_TAKEN
+   * @throws PortError
    */
   async reservePorts(sids: readonly number[]): Promise<void> {
     const ids = sids.filter((sid) => !this.#ports.has(sid));
@@ -126,7 +124,7 @@ export class LocalFolder {
    * Chooses new ports for a member that does not run, because another program may have taken the
    * old ones. This only affects ports that nobody but the operator has to know.
    *
-   * @throws OperatorError PORT_TAKEN
+   * @throws PortError
    */
   async renewPorts(sid: number): Promise<void> {
     const choice = { ids: [sid], recorded: this.#state.members, bases: basesOf(this.#options) };

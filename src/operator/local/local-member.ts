@@ -5,14 +5,13 @@
  */
 import { formatAddress, hashText, type Clock } from "../../base/index.ts";
 import { createFolder, isDiskFull, readTextIfExists } from "../../system/files/index.ts";
+import { dialledHost, type MemberPorts } from "../../system/ports/index.ts";
 import { withoutLiveSettings } from "../member-settings.ts";
 import type { ObservedPod, ObservedReport } from "../plan/ensemble-observed.ts";
 import type { ObservedProcess } from "../plan/index.ts";
-import { dialledHost } from "./hosts.ts";
 import { servesMetrics, type MemberPaths } from "./member-files.ts";
 import { MemberProcess, lastConsoleLine } from "./member-process.ts";
 import type { ProcessEnd, ServerCommand } from "./member-process.ts";
-import type { MemberPorts } from "./ports.ts";
 
 /** The role that a member reports. */
 export type ReportedRole = ObservedReport["role"];

@@ -15,11 +15,10 @@
  */
 import { join } from "node:path";
 import { assertDefined, formatHost } from "../../base/index.ts";
+import { LOCAL_HOST, type MemberPorts } from "../../system/ports/index.ts";
 import type { MemberRole } from "../desired/member-names.ts";
 import { loginSettings } from "../login-settings.ts";
 import { withMetrics, mergeSettings, renderSettings } from "../member-settings.ts";
-import { LOCAL_HOST } from "./hosts.ts";
-import type { MemberPorts } from "./ports.ts";
 
 /** The paths of a member's files. */
 export interface MemberPaths {

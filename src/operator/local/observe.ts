@@ -3,6 +3,7 @@
  * counts as a pod, and a data folder as a claim. It starts, stops and writes nothing, and decides
  * nothing.
  */
+import { dialledHost } from "../../system/ports/index.ts";
 import type { EnsembleObserved, Membership, ObservedReport } from "../plan/ensemble-observed.ts";
 import type { EnsembleTarget, MemberAccess } from "../members/member-access.ts";
 import { findFileProblems, needsOf } from "../member-file-problems.ts";
@@ -10,7 +11,6 @@ import { areChildrenCurrent, isFounding, type ChildDecisions } from "./local-chi
 import { findLocalFile } from "./local-files.ts";
 import type { LocalFolder } from "./local-folder.ts";
 import type { LocalProcesses } from "./local-processes.ts";
-import { dialledHost } from "./hosts.ts";
 
 /** The parts of a local ensemble, to observe and to change. */
 export interface LocalParts {

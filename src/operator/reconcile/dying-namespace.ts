@@ -5,8 +5,8 @@
  */
 import { KubeError } from "../../kube/index.ts";
 import type { KubeClient, KubeObject, ResourceType } from "../../kube/index.ts";
-import { hasFinalizer, removeFinalizer } from "./finalizer.ts";
-import { ENSEMBLE } from "./resources.ts";
+import { hasFinalizer, removeFinalizer } from "../objects/finalizer.ts";
+import { ENSEMBLE } from "../objects/resources.ts";
 
 const NAMESPACE: ResourceType = {
   group: "",

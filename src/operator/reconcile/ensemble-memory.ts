@@ -6,7 +6,7 @@ import type { KubeObject } from "../../kube/index.ts";
 import { KnownSecrets } from "../certificates/known-secrets.ts";
 import { FailedHandOvers, KnownMembership } from "../members/index.ts";
 import { hasQuorum, type EnsembleView } from "../plan/ensemble-view.ts";
-import { AppliedChildren } from "./children/applied-children.ts";
+import { AppliedChildren } from "../objects/applied-children.ts";
 import type { ChildTrouble, PutAside } from "./children/child-trouble.ts";
 import { GrowthRefusals } from "./children/growth-refusals.ts";
 import type { ImportLogin } from "./observe/import-secret.ts";

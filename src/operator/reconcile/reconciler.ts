@@ -10,6 +10,7 @@ import type { EventRecorder, KubeClient, KubeObject, WorkResult } from "../../ku
 import type { Timers } from "../../system/index.ts";
 import { readEnsemble, readFields, type Ensemble } from "../api/index.ts";
 import type { MemberAccess } from "../members/member-access.ts";
+import { recordEvent } from "../objects/record-event.ts";
 import { OperatorError } from "../operator-error.ts";
 import type { EnsembleStep } from "../plan/ensemble-action.ts";
 import { viewEnsemble } from "../plan/ensemble-view.ts";
@@ -31,15 +32,14 @@ import {
   rememberWrite,
   type EnsembleMemory,
 } from "./ensemble-memory.ts";
-import { addFinalizer, hasFinalizer, removeFinalizer } from "./finalizer.ts";
-import type { ClusterReader, FullName } from "./observe/cluster-reader.ts";
+import { addFinalizer, hasFinalizer, removeFinalizer } from "../objects/finalizer.ts";
+import { isBeingDeleted, type ClusterReader, type FullName } from "../objects/cluster-reader.ts";
 import { readImportLogin } from "./observe/import-secret.ts";
 import { KnownNodes } from "./observe/known-nodes.ts";
-import { isBeingDeleted } from "./observe/observe-pods.ts";
 import { observe, type Observation, type ObserveOptions } from "./observe/observe.ts";
 import { OtherOperators } from "./observe/other-operators.ts";
-import { ENSEMBLE } from "./resources.ts";
-import { describeAction, describeFailure, tell } from "./status/action-events.ts";
+import { ENSEMBLE } from "../objects/resources.ts";
+import { describeAction, describeFailure } from "./status/action-events.ts";
 import { StatusKeeper } from "./status/status-keeper.ts";
 import { findUnsupported } from "./unsupported.ts";
 import { wantedOf } from "./wanted.ts";
@@ -130,7 +130,12 @@ export class Reconciler {
     if (memory.leftTo !== operator) {
       const note = `Operator ${operator} manages this ensemble: use one operator per namespace`;
       const reason = "ManagedByAnother";
-      tell(this.#options.events, object, { type: "Warning", reason, action: "Observe", note });
+      recordEvent(this.#options.events, object, {
+        type: "Warning",
+        reason,
+        action: "Observe",
+        note,
+      });
       memory.leftTo = operator;
     }
     return { requeueAfterMs: IDLE_MS };
@@ -270,7 +275,11 @@ export class Reconciler {
       case "recordSasl":
       case "recordTls":
         // The record was written with the status.
-        tell(this.#options.events, observation.object, describeAction(observation.ensemble, step));
+        recordEvent(
+          this.#options.events,
+          observation.object,
+          describeAction(observation.ensemble, step),
+        );
         return { requeueAfterMs: AFTER_ACTION_MS };
       default:
         memory.waitingSinceMs = null;
@@ -308,13 +317,17 @@ export class Reconciler {
       if (error instanceof KubeError) {
         memory.vitalTrouble = { reason: "ObjectRefused", message: error.said };
       }
-      tell(this.#options.events, observation.object, describeFailure(step, error));
+      recordEvent(this.#options.events, observation.object, describeFailure(step, error));
       if (!isRefusal) throw error;
       logger.warn("Action refused", { action, error });
       memory.importLogin = null;
       return { requeueAfterMs: AFTER_REFUSAL_MS };
     }
-    tell(this.#options.events, observation.object, describeAction(observation.ensemble, step));
+    recordEvent(
+      this.#options.events,
+      observation.object,
+      describeAction(observation.ensemble, step),
+    );
     return { requeueAfterMs: AFTER_ACTION_MS };
   }
 
@@ -327,7 +340,7 @@ export class Reconciler {
   #tellTaken(object: KubeObject, message: string): ChildTrouble {
     const reason = "NameTaken";
     const note = { type: "Warning", reason, action: "ApplyChild", note: message } as const;
-    tell(this.#options.events, object, note);
+    recordEvent(this.#options.events, object, note);
     return { reason, message };
   }
 

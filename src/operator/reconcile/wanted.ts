@@ -7,10 +7,10 @@ import { podName } from "../desired/member-names.ts";
 import { askedTls, findTlsKeys } from "../desired/tls.ts";
 import { saslStepOf } from "../login-settings.ts";
 import { isLeaderServing } from "../member-settings.ts";
+import { isBeingDeleted } from "../objects/cluster-reader.ts";
 import type { EnsembleWanted, OfferedRestore, WantedTls } from "../plan/ensemble-wanted.ts";
 import { imageOf } from "./children/desired-children.ts";
 import type { Subject } from "./children/live-children.ts";
-import { isBeingDeleted } from "./observe/observe-pods.ts";
 
 /** Returns the specification in the planner's form. */
 export function wantedOf({ object, ensemble, restore, defaultImage }: Subject): EnsembleWanted {

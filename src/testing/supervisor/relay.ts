@@ -1,7 +1,7 @@
 /** Passes the connections to one port on to a server, unless it is cut. */
 import { once } from "node:events";
 import { connect, createServer, type Socket } from "node:net";
-import { LOCAL_HOST } from "../../operator/index.ts";
+import { LOCAL_HOST } from "../../system/ports/index.ts";
 
 export class Relay {
   readonly port: number;

@@ -2,7 +2,7 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { findConfigKey, formatProperty } from "../../config/keys/index.ts";
-import { LOCAL_HOST, type MemberPorts } from "../../operator/index.ts";
+import { LOCAL_HOST, type MemberPorts } from "../../system/ports/index.ts";
 import type { Plan, ServerFiles, Settings } from "../calls.ts";
 
 const DEFAULTS: Settings = {

@@ -1,8 +1,8 @@
 /** One server of a test's ensemble: its process over kills and restarts, and the relays to it. */
 import { askServer, type ServerReport } from "../../admin/index.ts";
 import { messageOf } from "../../base/index.ts";
-import { LOCAL_HOST } from "../../operator/index.ts";
 import { commandOf } from "../../system/installation.ts";
+import { LOCAL_HOST } from "../../system/ports/index.ts";
 import { CalledProcess } from "../called-process.ts";
 import type { ServerCalls, ServerFiles } from "../calls.ts";
 import { Relay } from "./relay.ts";

@@ -1,9 +1,9 @@
 import { createServer, type AddressInfo } from "node:net";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { anyPort, outgoingPorts } from "../../../src/operator/local/outgoing-ports.ts";
-import { PortClaims } from "../../../src/operator/local/port-claims.ts";
-import { choosePorts, renewPorts } from "../../../src/operator/local/ports.ts";
-import type { MemberPorts, PortBases } from "../../../src/operator/local/ports.ts";
+import { anyPort, outgoingPorts } from "../../../src/system/ports/outgoing-ports.ts";
+import { PortClaims } from "../../../src/system/ports/port-claims.ts";
+import { choosePorts, renewPorts } from "../../../src/system/ports/choose-ports.ts";
+import type { MemberPorts, PortBases } from "../../../src/system/ports/choose-ports.ts";
 
 const HOST = "127.0.0.1";
 const ANY: PortBases = { client: 0, peer: 0, admin: 0, metrics: 0 };

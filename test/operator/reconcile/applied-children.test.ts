@@ -1,10 +1,7 @@
 /** Tests of when a child is applied again: something else is wanted, or somebody has changed it. */
 
 import { expect, test } from "vitest";
-import {
-  AppliedChildren,
-  marked,
-} from "../../../src/operator/reconcile/children/applied-children.ts";
+import { AppliedChildren, marked } from "../../../src/operator/objects/applied-children.ts";
 
 const WANTED = {
   apiVersion: "v1",

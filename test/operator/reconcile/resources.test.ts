@@ -6,7 +6,7 @@
 import { describe, expect, test } from "vitest";
 import { defaultSpec, type Ensemble } from "../../../src/operator/index.ts";
 import { imageOf } from "../../../src/operator/reconcile/children/desired-children.ts";
-import { CACHED_TYPES, ownerOf } from "../../../src/operator/reconcile/resources.ts";
+import { CACHED_TYPES, ownerOf } from "../../../src/operator/objects/resources.ts";
 
 describe("ownerOf()", () => {
   test.each([

@@ -5,10 +5,10 @@
 import { inspect } from "node:util";
 import { ArchiveReader } from "../../../src/backup/archive/archive-reader.ts";
 import { BackupError } from "../../../src/backup/backup-error.ts";
-import { findRanges, holds } from "../../../src/backup/moments/moments.ts";
+import { findRanges, holds } from "../../../src/backup/archive/restorable-moments.ts";
 import { readMoment } from "../../../src/backup/moments/read-moment.ts";
 import type { Rebuilt } from "../../../src/backup/moments/rebuild-tree.ts";
-import type { WantedMoment } from "../../../src/backup/moments/wanted-moment.ts";
+import type { WantedMoment } from "../../../src/backup/names/wanted-moment.ts";
 import { verifyArchive } from "../../../src/backup/upkeep/verify-archive.ts";
 import { formatHex, zxidCounter } from "../../../src/wire/index.ts";
 import { Violation } from "../violation.ts";

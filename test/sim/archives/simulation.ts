@@ -6,7 +6,7 @@ import { createBase } from "../../../src/backup/archiver/archiver.ts";
 import { Follower } from "../../../src/backup/archiver/follower.ts";
 import { joinHistory, type Joined } from "../../../src/backup/archiver/join-history.ts";
 import { BackupError } from "../../../src/backup/backup-error.ts";
-import type { WantedMoment } from "../../../src/backup/moments/wanted-moment.ts";
+import type { WantedMoment } from "../../../src/backup/names/wanted-moment.ts";
 import { readForRestore } from "../../../src/backup/restore/read-for-restore.ts";
 import { drill } from "../../../src/backup/upkeep/drill.ts";
 import { prune } from "../../../src/backup/upkeep/prune.ts";

@@ -2,7 +2,7 @@
 import { successorOf } from "../../desired/aliases.ts";
 import { MEMBER_PORTS, type Labels } from "../../desired/child.ts";
 import { OPERATOR_PEER, rule } from "../../desired/network-policy.ts";
-import { labelsOf } from "../../reconcile/observe/cluster-reader.ts";
+import { labelsOf } from "../../objects/cluster-reader.ts";
 import { finding, type Finding } from "../finding.ts";
 import { podSpec, selects, serviceSpec, setSpec, type Selector } from "./old-objects.ts";
 import type { Survey } from "./survey.ts";

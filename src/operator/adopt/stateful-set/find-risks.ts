@@ -1,7 +1,7 @@
 /** Finds what makes the move of a StatefulSet unsafe. */
 import type { KubeObject } from "../../../kube/index.ts";
 import { isYes } from "../../member-settings.ts";
-import { labelsOf } from "../../reconcile/observe/cluster-reader.ts";
+import { labelsOf } from "../../objects/cluster-reader.ts";
 import { finding, type Finding } from "../finding.ts";
 import { annotationsOf, isReady, revisionOf, setSpec } from "./old-objects.ts";
 import { ADOPTS, isClaimOf, readEnsembleState } from "./own-objects.ts";

@@ -8,7 +8,7 @@ import { CLAIM, KubeError, POD, SERVICE, STATEFUL_SET } from "../../../kube/inde
 import type { KubeObject, PatchStep, ResourceType } from "../../../kube/index.ts";
 import { forwardPort, type Cluster } from "../../../kube/user/index.ts";
 import { SUCCESSOR } from "../../desired/aliases.ts";
-import { ENSEMBLE } from "../../reconcile/resources.ts";
+import { ENSEMBLE } from "../../objects/resources.ts";
 import { MOVE_RECORD, readMove, type Move } from "./move-record.ts";
 import { endWithoutRecord, nextStep, type Goal, type MoveStep } from "./next-step.ts";
 import { helperType, observeMove, variablesOf, type ObservedMove } from "./observe-move.ts";

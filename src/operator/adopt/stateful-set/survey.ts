@@ -16,7 +16,7 @@ import {
 import type { KubeObject, ResourceType } from "../../../kube/index.ts";
 import { attempt, checkForwarding, forwardPort, type Cluster } from "../../../kube/user/index.ts";
 import type { QuorumConfig } from "../../../wire/index.ts";
-import { ENSEMBLE } from "../../reconcile/resources.ts";
+import { ENSEMBLE } from "../../objects/resources.ts";
 import { readOldServer, type OldServer } from "../read-old-server.ts";
 import { isReady, podsOf } from "./old-objects.ts";
 import { readProcess, type OldProcess } from "./read-process.ts";

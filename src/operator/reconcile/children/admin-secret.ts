@@ -7,7 +7,7 @@ import { KubeError, SECRET, type KubeClient, type KubeObject } from "../../../ku
 import { adminSecretName, buildAdminSecret } from "../../desired/identity.ts";
 import type { Owner } from "../../desired/index.ts";
 import { OperatorError } from "../../operator-error.ts";
-import { assertOurs, isOurs } from "./child-writer.ts";
+import { assertOurs, isOurs } from "../../objects/child-writer.ts";
 
 const PASSWORD_BYTES = 24;
 

@@ -16,12 +16,18 @@ import { sidsOf } from "../../plan/ensemble-view.ts";
 import type { OfferedRestore } from "../../plan/ensemble-wanted.ts";
 import { readRecord } from "../../plan/record.ts";
 import { clientPortOf } from "../observe/client-port.ts";
-import type { ClusterReader, FullName } from "../observe/cluster-reader.ts";
+import type { ClusterReader, FullName } from "../../objects/cluster-reader.ts";
 import type { ImportLogin } from "../observe/import-secret.ts";
 import { observeSet } from "../observe/observe-pods.ts";
-import { OPTIONAL_CHILDREN } from "../resources.ts";
-import type { AppliedChildren } from "./applied-children.ts";
-import { assertOurs, findNamesake, isOurs, isOwnedBy, type ChildOwner } from "./child-writer.ts";
+import { OPTIONAL_CHILDREN } from "../../objects/resources.ts";
+import type { AppliedChildren } from "../../objects/applied-children.ts";
+import {
+  assertOurs,
+  findNamesake,
+  isOurs,
+  isOwnedBy,
+  type ChildOwner,
+} from "../../objects/child-writer.ts";
 import { buildChildren, isFoundingMap, type LiveSets } from "./desired-children.ts";
 
 /** An ensemble as the API server has it, with the operator's logins. */

@@ -7,12 +7,12 @@ import { ENDPOINT_SLICE, KubeError } from "../../../kube/index.ts";
 import type { EventRecorder, KubeClient, KubeObject, Manifest } from "../../../kube/index.ts";
 import type { Timers } from "../../../system/index.ts";
 import { buildPodAliases, isForPodAliases } from "../../desired/aliases.ts";
+import { recordEvent } from "../../objects/record-event.ts";
 import type { EnsembleMemory } from "../ensemble-memory.ts";
 import type { Observation } from "../observe/observe.ts";
-import { MONITORING, UNWATCHED, childType } from "../resources.ts";
-import { tell } from "../status/action-events.ts";
+import { MONITORING, UNWATCHED, childType } from "../../objects/resources.ts";
 import { nameOf, troubleOf } from "./child-trouble.ts";
-import { findNamesake, isOwnedBy, putChild } from "./child-writer.ts";
+import { findNamesake, isOwnedBy, putChild } from "../../objects/child-writer.ts";
 import { buildMonitoring } from "./desired-children.ts";
 import { isVital, liveOf } from "./live-children.ts";
 
@@ -91,7 +91,7 @@ export async function keepOptional(
       if (trouble === null) return;
       memory.putAside.set(name, { ...trouble, wanted: text, untilMs: nowMs + PAUSE_MS });
       const { reason, message: note } = trouble;
-      tell(options.events, object, { type: "Warning", reason, action: "ApplyChild", note });
+      recordEvent(options.events, object, { type: "Warning", reason, action: "ApplyChild", note });
     }
   }
 }

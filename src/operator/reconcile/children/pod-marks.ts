@@ -9,10 +9,9 @@ import { KubeError, POD, type KubeClient } from "../../../kube/index.ts";
 import { ROLE_LABEL } from "../../desired/child.ts";
 import type { Membership } from "../../plan/ensemble-observed.ts";
 import { memberOf } from "../../plan/ensemble-view.ts";
-import { annotationsOf, labelsOf } from "../observe/cluster-reader.ts";
-import { isBeingDeleted } from "../observe/observe-pods.ts";
+import { annotationsOf, isBeingDeleted, labelsOf } from "../../objects/cluster-reader.ts";
 import type { Observation } from "../observe/observe.ts";
-import { FIELD_MANAGER, SETTINGS } from "../resources.ts";
+import { FIELD_MANAGER, SETTINGS } from "../../objects/resources.ts";
 
 const URGE_MS = 2000;
 

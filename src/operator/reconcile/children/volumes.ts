@@ -10,7 +10,7 @@ import { isLess } from "../../desired/index.ts";
 import { volumesOf, type VolumeSizes } from "../../desired/stateful-set.ts";
 import { OperatorError } from "../../operator-error.ts";
 import type { ClaimGrowth } from "../../plan/ensemble-observed.ts";
-import { FIELD_MANAGER } from "../resources.ts";
+import { FIELD_MANAGER } from "../../objects/resources.ts";
 import type { GrowthRefusals } from "./growth-refusals.ts";
 
 interface ClaimFields {

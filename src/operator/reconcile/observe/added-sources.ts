@@ -6,7 +6,7 @@ import { SECRETS_FOLDER, type AddedVariable, type AddedVolume } from "../../api/
 import { isWithin, normalPath } from "../../desired/addition-problems.ts";
 import { addedFiles } from "../../desired/pod.ts";
 import type { FileFinder, MemberFile } from "../../member-file-problems.ts";
-import type { ClusterReader } from "./cluster-reader.ts";
+import type { ClusterReader } from "../../objects/cluster-reader.ts";
 
 /** A use of a Secret or a ConfigMap. */
 interface Reference {

@@ -8,8 +8,8 @@ import { readFields } from "../../api/index.ts";
 import type { EnsembleAction } from "../../plan/ensemble-action.ts";
 import type { ObservedClaim } from "../../plan/ensemble-observed.ts";
 import { formatRecovery, readRecord } from "../../plan/record.ts";
-import { ENSEMBLE_UID, FIRST_ID } from "../resources.ts";
-import { annotationsOf } from "./cluster-reader.ts";
+import { ENSEMBLE_UID, FIRST_ID } from "../../objects/resources.ts";
+import { annotationsOf } from "../../objects/cluster-reader.ts";
 
 /** The fields `ensembleUid` and `recovery` of the status, after a recovery or a restore. */
 const RECOVERY = "ensemble.dev/recovery";

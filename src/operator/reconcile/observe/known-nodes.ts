@@ -6,7 +6,7 @@ import { KubeError, NODE, type KubeClient, type KubeObject } from "../../../kube
 import type { Timers } from "../../../system/index.ts";
 import { ZONE_LABEL } from "../../desired/placement.ts";
 import type { ObservedNode } from "../../plan/ensemble-observed.ts";
-import { labelsOf } from "./cluster-reader.ts";
+import { labelsOf } from "../../objects/cluster-reader.ts";
 
 /** What is known about a node. */
 export interface NodeFacts extends Pick<ObservedNode, "state" | "zone"> {

@@ -4,9 +4,9 @@ import type { Ensemble } from "../../api/index.ts";
 import { tellsPodUid } from "../../desired/placement.ts";
 import { volumesOf } from "../../desired/stateful-set.ts";
 import type { ObservedMember, ObservedNode } from "../../plan/ensemble-observed.ts";
-import { annotationsOf } from "./cluster-reader.ts";
+import { annotationsOf, nodeNameOf } from "../../objects/cluster-reader.ts";
 import { NODE_AGE_MS_MAX, type KnownNodes } from "./known-nodes.ts";
-import { memberContainerOf, nodeNameOf } from "./observe-pods.ts";
+import { memberContainerOf } from "./observe-pods.ts";
 
 /** The annotation with the node for which a claim's volume was made. */
 const SELECTED_NODE = "volume.kubernetes.io/selected-node";

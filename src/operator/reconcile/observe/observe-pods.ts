@@ -8,9 +8,9 @@ import { MEMBER_CONTAINER } from "../../desired/pod-template.ts";
 import { TLS_MOUNT } from "../../desired/tls.ts";
 import type { ObservedClaim, ObservedPod, PodTrouble } from "../../plan/ensemble-observed.ts";
 import { growthOf, type GrowthContext } from "../children/volumes.ts";
-import { MOVE } from "../resources.ts";
+import { MOVE } from "../../objects/resources.ts";
 import { readMarks } from "./claim-marks.ts";
-import { labelsOf } from "./cluster-reader.ts";
+import { isAbandoned, isBeingDeleted, labelsOf } from "../../objects/cluster-reader.ts";
 
 interface PodStatus {
   readonly phase?: string;
@@ -104,11 +104,6 @@ export function podIpOf(pod: KubeObject): string | null {
   return phase === "Running" && podIP !== undefined && podIP !== "" ? podIP : null;
 }
 
-/** Returns the name of a pod's node; null while it has none. */
-export function nodeNameOf(pod: KubeObject): string | null {
-  return ((pod["spec"] ?? {}) as { readonly nodeName?: string }).nodeName ?? null;
-}
-
 /** Returns the member's container in a pod or pod template, which may have other containers. */
 export function memberContainerOf(pod: object): Container | undefined {
   const { spec } = pod as { readonly spec?: { readonly containers?: readonly Container[] } };
@@ -172,16 +167,6 @@ export function observeSet(set: KubeObject): ObservedSet {
     isSettled,
     revision: isSettled ? (status.updateRevision ?? null) : null,
   };
-}
-
-/** Whether somebody has asked for an object to be deleted. */
-export function isBeingDeleted({ metadata }: KubeObject): boolean {
-  return metadata["deletionTimestamp"] !== undefined;
-}
-
-/** Whether a pod was deleted by force. */
-export function isAbandoned({ metadata }: KubeObject): boolean {
-  return metadata["deletionGracePeriodSeconds"] === 0;
 }
 
 function statusOf(pod: KubeObject): PodStatus {

@@ -19,7 +19,7 @@ import type {
 } from "../../plan/ensemble-observed.ts";
 import { componentOf } from "../../plan/ensemble-view.ts";
 import { readRecord } from "../../plan/record.ts";
-import type { AppliedChildren } from "../children/applied-children.ts";
+import type { AppliedChildren } from "../../objects/applied-children.ts";
 import { isFoundingMap } from "../children/desired-children.ts";
 import type { GrowthRefusals } from "../children/growth-refusals.ts";
 import { areCurrent, compareAtRest, readChildren } from "../children/live-children.ts";
@@ -27,12 +27,11 @@ import type { ComparedChildren, LiveChildren, Subject } from "../children/live-c
 import { isOutgrown, type GrowthContext } from "../children/volumes.ts";
 import { isDownForLong } from "../status/degraded.ts";
 import { clientPortOf, declaredPortOf } from "./client-port.ts";
-import type { ClusterReader, FullName } from "./cluster-reader.ts";
+import { isBeingDeleted, type ClusterReader, type FullName } from "../../objects/cluster-reader.ts";
 import type { KnownNodes } from "./known-nodes.ts";
 import { withNodes } from "./observe-nodes.ts";
 import {
   hasCertificates,
-  isBeingDeleted,
   observeClaim,
   observePod,
   observeSet,

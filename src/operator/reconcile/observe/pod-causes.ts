@@ -15,7 +15,7 @@ import {
   whyUnscheduled,
 } from "./observe-pods.ts";
 import type { Observation } from "./observe.ts";
-import { commandErrorOf, findMountFailure, readEvents } from "./pod-words.ts";
+import { commandErrorOf, findMountFailure, readEvents } from "../../objects/pod-failures.ts";
 
 /** The cause that keeps a pod from running. */
 export interface PodCause {

@@ -1,5 +1,5 @@
 /** The Events that report the operator's own actions. */
-import type { EventNote, EventRecorder, KubeObject } from "../../../kube/index.ts";
+import type { EventNote } from "../../../kube/index.ts";
 import type { Ensemble } from "../../api/index.ts";
 import { podName } from "../../desired/member-names.ts";
 import { ownAuthorityName } from "../../desired/tls.ts";
@@ -11,18 +11,6 @@ const STORE_EVENTS = {
   switch: ["CertificateChanged", "Members get a certificate of another authority"],
   distrust: ["AuthorityDropped", "Members no longer trust an authority"],
 } as const;
-
-/** Records an Event about an ensemble, unless `note` is null. */
-export function tell(
-  events: Pick<EventRecorder, "record">,
-  object: KubeObject,
-  note: EventNote | null,
-): void {
-  if (note === null) return;
-  const { apiVersion, kind, metadata } = object;
-  const { name, namespace = "", uid } = metadata;
-  events.record({ apiVersion, kind, name, namespace, uid }, note);
-}
 
 /** Returns the Event for an action that was carried out; null if the action is not worth one. */
 export function describeAction(

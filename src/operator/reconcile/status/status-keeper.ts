@@ -8,6 +8,7 @@ import type { EventRecorder, KubeClient, KubeObject } from "../../../kube/index.
 import type { Timers } from "../../../system/index.ts";
 import type { ConditionContext } from "../../api/conditions.ts";
 import type { EnsembleStatus } from "../../api/status-schema.ts";
+import { recordEvent } from "../../objects/record-event.ts";
 import type { EnsembleStep } from "../../plan/ensemble-action.ts";
 import { recordAfter } from "../../plan/record.ts";
 import type { ChildTrouble } from "../children/child-trouble.ts";
@@ -15,9 +16,8 @@ import { imageOf } from "../children/desired-children.ts";
 import { rememberWrite, type EnsembleMemory } from "../ensemble-memory.ts";
 import type { Observation } from "../observe/observe.ts";
 import { findPodCauses } from "../observe/pod-causes.ts";
-import { ENSEMBLE, FIELD_MANAGER } from "../resources.ts";
+import { ENSEMBLE, FIELD_MANAGER } from "../../objects/resources.ts";
 import { wantedOf } from "../wanted.ts";
-import { tell } from "./action-events.ts";
 import {
   buildRefusedStatus,
   buildStalledStatus,
@@ -149,7 +149,7 @@ export class StatusKeeper {
           : isShortOfMemory || reason === "SpecRefused" || reason === "DeadlineExceeded";
       const isGood = type === "Ready" && status === "True";
       if (!isBad && !isGood) continue;
-      tell(this.#options.events, object, {
+      recordEvent(this.#options.events, object, {
         type: isBad ? "Warning" : "Normal",
         reason: isGood ? "Ready" : reason,
         action: "Observe",

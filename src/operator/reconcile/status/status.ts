@@ -27,7 +27,7 @@ import {
 } from "../../plan/index.ts";
 import { describeTolerance } from "../../plan/node-conditions.ts";
 import { formatRecovery } from "../../plan/record.ts";
-import { canonicalJson } from "../children/canonical-json.ts";
+import { canonicalJson } from "../../objects/canonical-json.ts";
 import type { ChildTrouble } from "../children/child-trouble.ts";
 import { tagOf } from "../children/desired-children.ts";
 import { largestVolumes } from "../children/volumes.ts";

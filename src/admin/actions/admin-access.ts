@@ -1,0 +1,60 @@
+/** Runs admin commands that need the rights of the root node, with the program's credentials. */
+import { askAdmin, CHANGE } from "../index.ts";
+import type { AdminAddress, Failure, AdminName, AdminAnswer } from "../index.ts";
+import { formatAddress } from "../../base/index.ts";
+import { ActionError, auditName, type ActionScope, type AdminContext } from "./admin-context.ts";
+
+export const APACHE_CANNOT_HAND_OVER =
+  "Apache ZooKeeper cannot hand over the leadership. To move it, restart the leader: " +
+  "clients must then connect again";
+
+const ROOT_FIX = "Give it such a login with --tls-cert, --auth-file or another access option";
+
+const codesByStatus: Readonly<Record<number, ActionError["code"]>> = {
+  400: "badInput",
+  404: "notFound",
+  409: "conflict",
+};
+
+/**
+ * Sends a change, such as `transfer_leadership`, to one member. The audit log gets the user's name.
+ * @throws ActionError if the member refuses it, or does not answer.
+ */
+export async function postAdmin<Name extends AdminName>(
+  { ensemble, caller }: ActionScope,
+  admin: AdminAddress,
+  command: Name,
+  given: Readonly<Record<string, string>> = {},
+): Promise<AdminAnswer<Name>> {
+  const parameters = { ...given, on_behalf_of: auditName(caller.name, ensemble.options.program) };
+  const login = ensemble.rootLogin;
+  const answer = await askAdmin(admin, command, { ...CHANGE, parameters, login });
+  if (answer.ok) return answer.value;
+  if (answer.code === "notAllowed") {
+    throw new ActionError("notAllowed", `${needsRoot(ensemble)}. It has tried ${answer.message}`);
+  }
+  throw explainFailure(answer, admin);
+}
+
+/** Returns the reason for a refusal of the admin server, with the fix. */
+export function needsRoot({ options }: AdminContext): string {
+  const { program = "console", rootFix = ROOT_FIX } = options;
+  return `The ${program} needs every permission on the root node for this. ${rootFix}`;
+}
+
+function explainFailure(failure: Failure, admin: AdminAddress): ActionError {
+  const { code, message, status, reason } = failure;
+  const server = `The admin server at ${formatAddress(admin)}`;
+  if (code === "notServing") return new ActionError("notServing", "This server does not serve");
+  // A hand-over has failed. Unless no server leads, all is as it was.
+  if (status === 503 && reason !== undefined) {
+    return new ActionError(reason === "no-leader" ? "notServing" : "conflict", message);
+  }
+  if (status !== undefined) return new ActionError(codesByStatus[status] ?? "failed", message);
+  if (code === "badAnswer") {
+    return new ActionError("failed", `${server} cannot do this: ${message}`);
+  }
+  const mayHaveArrived = code === "silent" || code === "closed";
+  const doubt = mayHaveArrived ? ". The change may have been made: look first" : "";
+  return new ActionError("notServing", `${server} does not answer: ${message}${doubt}`);
+}

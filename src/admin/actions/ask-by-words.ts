@@ -1,0 +1,82 @@
+/**
+ * Gets a server's sessions from `cons` and `dump`, which ZooKeeper has too. These answers are
+ * complete, so the console filters them itself.
+ */
+import { askConnections, askEphemerals, type Answer, type Ephemerals } from "../index.ts";
+import { nextRate, type Rate } from "../../base/index.ts";
+import { formatHex, matchesFilter, type ListedSession } from "../../wire/index.ts";
+import type { AdminContext } from "./admin-context.ts";
+import { AnswerCache } from "./answer-cache.ts";
+import type { Server } from "./reach-servers.ts";
+import { bareSession, type Share } from "./share.ts";
+
+interface Listing {
+  readonly sessions: Answer<readonly ListedSession[]>;
+  readonly ephemerals: Answer<Ephemerals>;
+}
+
+/** The last readings of each server's sessions. */
+class Rates {
+  readonly byServer = new Map<string, ReadonlyMap<string, Rate>>();
+}
+
+export async function askByWords(
+  ensemble: AdminContext,
+  server: Server,
+  filter: string,
+): Promise<Answer<Share>> {
+  const { sessions, ephemerals } = await readListing(ensemble, server);
+  if (!sessions.ok) return sessions;
+  const owners = ephemerals.ok ? ephemerals.value : null;
+  const pick = (all: readonly ListedSession[], text: string): ListedSession[] => {
+    return all.filter((one) => matchesFilter(one, text, () => owners?.get(one.id) ?? []));
+  };
+  const connectedIds = new Set(sessions.value.map(({ id }) => id));
+  const others = [...(owners ?? [])]
+    .filter(([id]) => !connectedIds.has(id))
+    .map(([id, paths]) => ({ ...bareSession(id), ephemerals: paths.length }));
+  const matching = pick(sessions.value, filter);
+  const share: Share = {
+    sessions: matching,
+    connected: connectedIds.size,
+    matching: matching.length,
+    manyWatches: 0,
+    otherCount: null,
+    localCount: 0,
+    listOthers: async (text) => owners && pick(others, text),
+    connectedIds,
+    knowsNodes: ephemerals.ok,
+    canEnd: false,
+    lacks: ephemerals.ok ? [] : [`Ephemeral nodes are unknown: ${ephemerals.message}.`],
+  };
+  return { ok: true, value: share };
+}
+
+export function readListing(ensemble: AdminContext, server: Server): Promise<Listing> {
+  return ensemble.part(AnswerCache).get(["cons", server.name], async () => {
+    const { address, admin, options } = server;
+    // In this order, a new session never seems to have nodes but no connection.
+    const ephemerals = await askEphemerals(address, admin, options);
+    const connections = await askConnections(address, admin, options);
+    if (!connections.ok) return { sessions: connections, ephemerals };
+    const nowMs = ensemble.options.clock.monotonicMs();
+    const before = ensemble.part(Rates).byServer.get(server.name);
+    const rates = new Map<string, Rate>();
+    ensemble.part(Rates).byServer.set(server.name, rates);
+    const value = connections.value.map(({ session, received, ...connection }) => {
+      const id = formatHex(session);
+      const rate = nextRate(before?.get(id), received, nowMs);
+      rates.set(id, rate);
+      return {
+        ...bareSession(id),
+        address: connection.address,
+        serverId: server.id,
+        timeoutMs: connection.timeoutMs,
+        ephemerals: ephemerals.ok ? (ephemerals.value.get(id)?.length ?? 0) : null,
+        perSecond: rate.perSecond,
+        lastOperation: connection.lastOperation,
+      };
+    });
+    return { sessions: { ok: true, value }, ephemerals };
+  });
+}

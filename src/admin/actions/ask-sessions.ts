@@ -1,0 +1,80 @@
+/** Gets a server's sessions from Ensemble's admin command `sessions`. */
+import type { Answer } from "../index.ts";
+import type { ListedSession, SessionQuery } from "../../wire/index.ts";
+import { needsRoot } from "./admin-access.ts";
+import type { AdminContext } from "./admin-context.ts";
+import { AnswerCache } from "./answer-cache.ts";
+import { askEnsemble, type Server } from "./reach-servers.ts";
+import { bareSession, type Share } from "./share.ts";
+
+/** Each refusal is a line in the server's audit log, so the next attempt comes late. */
+const ANONYMOUS_MS = 600_000;
+
+class Anonymous {
+  untilMs = -Infinity;
+}
+
+export async function askSessions(
+  ensemble: AdminContext,
+  server: Server,
+  query: SessionQuery,
+): Promise<Answer<Share>> {
+  const { answer, isAnonymous } = await askPage(ensemble, server, query);
+  if (!answer.ok) return answer;
+  const { value } = answer;
+  const sessions = value.sessions.map((row) => ({
+    id: row.session_id_hex,
+    address: row.address,
+    identities: row.identities,
+    serverId: server.id,
+    timeoutMs: row.session_timeout,
+    ephemerals: row.ephemerals,
+    watches: row.watches,
+    perSecond: row.requests_per_second,
+    lastOperation: row.last_operation,
+    isLocal: row.local,
+  }));
+  const share: Share = {
+    sessions,
+    connected: value.connected,
+    matching: value.matching,
+    manyWatches: value.many_watches,
+    otherCount: value.global_sessions - (value.connected - value.local),
+    localCount: value.local,
+    listOthers: (filter) => {
+      return ensemble
+        .part(AnswerCache)
+        .get(["others", server.name, filter], () => askOthers(server, filter));
+    },
+    knowsNodes: true,
+    canEnd: !isAnonymous,
+    lacks: isAnonymous ? [`Identities are hidden. ${needsRoot(ensemble)}`] : [],
+  };
+  return { ok: true, value: share };
+}
+
+/** Asks whether a server knows a session, and for its first ephemeral nodes. */
+export function askSession(server: Server, id: string) {
+  return askEnsemble(server, "sessions?session", { parameters: { session: id } });
+}
+
+async function askPage(ensemble: AdminContext, server: Server, query: SessionQuery) {
+  const parameters = { ...query, limit: String(query.limit) };
+  const anonymous = ensemble.part(Anonymous);
+  const nowMs = ensemble.options.clock.monotonicMs();
+  if (nowMs >= anonymous.untilMs) {
+    const answer = await askEnsemble(server, "sessions", { parameters, login: ensemble.rootLogin });
+    if (answer.ok || answer.code !== "notAllowed") return { answer, isAnonymous: false };
+    anonymous.untilMs = nowMs + ANONYMOUS_MS;
+  }
+  return { answer: await askEnsemble(server, "sessions", { parameters }), isAnonymous: true };
+}
+
+async function askOthers(server: Server, filter: string): Promise<ListedSession[] | null> {
+  const parameters = { others: "true", filter };
+  const answer = await askEnsemble(server, "sessions?others", { parameters });
+  if (!answer.ok) return null;
+  return answer.value.others.flatMap(({ session_timeout, ephemerals, session_ids_hex }) =>
+    session_ids_hex.map((id) => ({ ...bareSession(id), timeoutMs: session_timeout, ephemerals })),
+  );
+}

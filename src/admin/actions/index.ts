@@ -1,0 +1,21 @@
+/** Public API of `admin/actions/`: what commands and the console do at admin ports. */
+export { APACHE_CANNOT_HAND_OVER, postAdmin } from "./admin-access.ts";
+export {
+  ActionError,
+  AdminContext,
+  auditName,
+  type ActionScope,
+  type AdminContextOptions,
+} from "./admin-context.ts";
+export { AnswerCache } from "./answer-cache.ts";
+export { readListing } from "./ask-by-words.ts";
+export { askSession } from "./ask-sessions.ts";
+export { findSession } from "./find-session.ts";
+export { listClients } from "./list-clients.ts";
+export {
+  askEnsemble,
+  gapsOf,
+  reachServers,
+  type Server,
+  type UnavailableServer,
+} from "./reach-servers.ts";

@@ -1,0 +1,108 @@
+/**
+ * Decides which moments of a history can be restored. Every command, the status of an archiver and
+ * the console ask `findRanges()`, and `planRestore()` chooses within its answer.
+ */
+import type { Archive } from "./archive.ts";
+import { objectsOf, type Manifest } from "./manifest-format.ts";
+import type { Segment } from "../names/object-names-format.ts";
+import { compareZxids, type Moment } from "../names/moment.ts";
+
+/** An unbroken range of moments; between two ranges the archive has a gap. */
+export interface MomentRange {
+  readonly from: Moment;
+  readonly to: Moment;
+}
+
+/** Returns the moments that a usable base and usable segments lead to, oldest first. */
+export function findRanges(archive: Archive): MomentRange[] {
+  const ranges: MomentRange[] = [];
+  for (const base of usableBases(archive)) {
+    const last = ranges.at(-1);
+    if (last !== undefined && base.exactFrom <= last.to.zxid) continue;
+    const from = momentOfBase(base);
+    const to = chainFrom(archive, from.zxid).at(-1)?.last ?? from;
+    if (last?.to.zxid === from.zxid - 1n) ranges[ranges.length - 1] = { from: last.from, to };
+    else ranges.push({ from, to });
+  }
+  return ranges;
+}
+
+export function holds({ from, to }: MomentRange, zxid: bigint): boolean {
+  return from.zxid <= zxid && zxid <= to.zxid;
+}
+
+export function usableBases({ bases, damage }: Archive): Manifest[] {
+  return bases.filter((base) => !objectsOf(base).some((name) => damage.has(name)));
+}
+
+/**
+ * Returns the fewest usable segments that continue the moment `zxid`, as far as any do.
+ *
+ * @param skipsHoles whether to go on with the next segment where none continues.
+ */
+export function chainFrom(archive: Archive, zxid: bigint, skipsHoles = false): Segment[] {
+  const chain: Segment[] = [];
+  let from = zxid;
+  let best: Segment | undefined;
+  for (const segment of archive.segments) {
+    if (archive.damage.has(segment.name) || segment.last.zxid <= (best?.last.zxid ?? from))
+      continue;
+    if (segment.previous > from && best !== undefined) {
+      chain.push(best);
+      from = best.last.zxid;
+      best = undefined;
+    }
+    if (segment.previous > from) {
+      if (!skipsHoles) break;
+      from = segment.previous;
+    }
+    best = segment;
+  }
+  return best === undefined ? chain : [...chain, best];
+}
+
+/**
+ * Returns all transactions whose zxid and time the archive tells, also by the names of damaged
+ * objects, in the order of history. Between two of them, times go back only if theirs do.
+ */
+export function findKnownMoments({ bases, segments, notes }: Archive): Moment[] {
+  const known = new Map<bigint, Moment>();
+  for (const base of bases) known.set(base.exactFrom, placeBase(base, segments));
+  for (const { zxid, timeMs } of notes) known.set(zxid, { zxid, timeMs });
+  for (const { first, last, old } of segments) {
+    for (const moment of [first, last, ...(old?.turns ?? [])]) known.set(moment.zxid, moment);
+  }
+  return [...known.values()].sort((left, right) => compareZxids(left.zxid, right.zxid));
+}
+
+/** Whether the known time of a moment is that of its transaction, not of an archiver's clock. */
+export function hasLeaderTime({ bases, segments, notes }: Archive, zxid: bigint): boolean {
+  return (
+    bases.some((base) => base.exactFrom === zxid && base.isLeaderTime) ||
+    segments.some(({ first, last }) => first.zxid === zxid || last.zxid === zxid) ||
+    notes.some((note) => note.zxid === zxid)
+  );
+}
+
+/** Returns the highest zxid that the history is known to have reached, or 0. */
+export function findKnownEnd(archive: Archive): bigint {
+  const zxids = [...archive.damage.values()].map(({ zxid }) => zxid);
+  const last = findKnownMoments(archive).at(-1)?.zxid ?? 0n;
+  return zxids.reduce((left, right) => (left > right ? left : right), last);
+}
+
+export function momentOfBase({ exactFrom, timeMs }: Manifest): Moment {
+  return { zxid: exactFrom, timeMs };
+}
+
+/** An archiver's clock may differ from the leader's. A segment around the base knows better. */
+function placeBase(base: Manifest, segments: readonly Segment[]): Moment {
+  const { exactFrom: zxid, timeMs, isLeaderTime } = base;
+  const around = isLeaderTime
+    ? undefined
+    : segments.find(({ previous, last }) => previous <= zxid && zxid < last.zxid);
+  if (around === undefined) return { zxid, timeMs };
+  const { first, last } = around;
+  if (zxid < first.zxid) return { zxid, timeMs: Math.min(timeMs, first.timeMs) };
+  return { zxid, timeMs: Math.min(Math.max(timeMs, first.timeMs), last.timeMs) };
+}

@@ -1,0 +1,62 @@
+/** The jobs that `runApart()` can give to a thread. Orders and results are plain data. */
+import { formatSubtree } from "../../subtree/index.ts";
+import { BackupError, type BackupErrorCode } from "../backup-error.ts";
+import { exportFromArchive } from "../moments/export-tree.ts";
+import type { WantedMoment } from "../names/wanted-moment.ts";
+import { findRecentDeletions, type RecentDeletion } from "../search/recent-deletions.ts";
+import { openStore, type StoreKeys } from "../stores/open-store.ts";
+import type { ArchiveStore } from "../stores/store.ts";
+import { drill, type DrillOptions, type Drilled } from "../upkeep/drill.ts";
+
+interface Jobs {
+  drill: { order: DrillOptions; result: Drilled };
+  /** Gives the lines of a file: the copy of a node's buffer would take its whole slab along. */
+  export: { order: { readonly path: string; readonly target: WantedMoment }; result: string[] };
+  deletions: {
+    order: { readonly path: string; readonly withinMs: number };
+    result: RecentDeletion[];
+  };
+}
+
+export type JobName = keyof Jobs;
+export type JobResult<Name extends JobName> = Jobs[Name]["result"];
+export type JobOrder<Name extends JobName> = Jobs[Name]["order"] & {
+  /** Where the archive is, as the user states it. */
+  readonly archive: string;
+  readonly keys: StoreKeys;
+  readonly ensemble: string;
+};
+
+export interface Job<Name extends JobName> {
+  readonly name: Name;
+  readonly order: JobOrder<Name>;
+}
+
+export type JobOutcome<Name extends JobName> =
+  | { readonly result: JobResult<Name> }
+  | { readonly code: BackupErrorCode; readonly message: string };
+
+const jobs: {
+  [Name in JobName]: (store: ArchiveStore, order: JobOrder<Name>) => Promise<JobResult<Name>>;
+} = {
+  drill: (store, order) => drill(store, order.ensemble, order),
+  export: async (store, { ensemble, path, target }) => {
+    return [...formatSubtree(await exportFromArchive(store, ensemble, path, target))];
+  },
+  deletions: (store, { ensemble, path, withinMs }) => {
+    return findRecentDeletions(store, ensemble, path, withinMs);
+  },
+};
+
+export async function carryOut<Name extends JobName>({
+  name,
+  order,
+}: Job<Name>): Promise<JobOutcome<Name>> {
+  try {
+    return { result: await jobs[name](await openStore(order.archive, order.keys), order) };
+  } catch (error) {
+    if (!(error instanceof Error)) throw error;
+    const code = error instanceof BackupError ? error.code : "refused";
+    return { code, message: error.message };
+  }
+}

@@ -1,0 +1,33 @@
+/** Decides how an archiver gets its new bases: by drills, or from the ensemble. */
+import type { UpkeepOptions } from "../upkeep/upkeep.ts";
+import type { StoreKeys } from "../stores/open-store.ts";
+import type { ArchiverOptions } from "../archiver/join-history.ts";
+import { drillApart } from "./drill-apart.ts";
+import { createBase } from "../archiver/archiver.ts";
+
+/** A drill is stopped after this time, and a base from the ensemble takes its place. */
+const DRILL_MS_MAX = 3_600_000;
+
+export interface UpkeepOrder extends Pick<UpkeepOptions, "schedule" | "baseAfter" | "retention"> {
+  /** The location of the archive, which a drill opens for itself. */
+  readonly archive: string;
+  readonly keys: Required<StoreKeys>;
+  /** A second way to the ensemble, for bases that are taken while the archiver follows it. */
+  readonly source: ArchiverOptions["source"];
+}
+
+export function planUpkeep(archiver: ArchiverOptions, order: UpkeepOrder): UpkeepOptions {
+  const { store, clock } = archiver;
+  const { archive, keys, source, ...times } = order;
+  // With public keys alone, an archiver cannot read what it has written.
+  const mayDrill = keys.recipient.length === 0 || keys.identity.length > 0;
+  const drill: UpkeepOptions["drill"] = (what, signal) =>
+    drillApart({ archive, keys, ...what, nowMs: clock.wallMs() }, DRILL_MS_MAX, signal);
+  return {
+    ...times,
+    store,
+    clock,
+    drill: mayDrill ? drill : null,
+    createBase: () => createBase({ ...archiver, source }),
+  };
+}

@@ -1,0 +1,207 @@
+/**
+ * The names of the objects in an archive. Each history has a folder of its own:
+ *
+ *     <history>/history.json                 who has begun it
+ *     <history>/base/<moment>/               a base, begun at that time:
+ *         snapshot.<zxid>.zst                    all data: ZooKeeper's snapshot, compressed
+ *         log.<zxid>.zst                         the transactions that make the snapshot exact
+ *         manifest.json                          written last: without it there is no base
+ *     <history>/log/<first>_<last>_<previous zxid>_<bytes>.zst
+ *                                            a segment: ZooKeeper's log, compressed
+ *     <history>/seen/<moment>_<time>.json    an archiver had this, and nothing followed until then
+ *     <history>/unneeded/<ms>.json           objects that can be removed some time after this one
+ *     <history>/verified/<ms>.json           the time at which the last good drill began
+ *     <history>/pruned/<zxid>.json           the zxid from which on the log is complete
+ *
+ * A moment is `<zxid>-<time>`. Zxids have 16 hexadecimal digits, so names sort as history does. The
+ * names of segments tell all that a plan needs: holes, overlaps, and clocks that went back.
+ *
+ * Format 1 named a segment `<first>.zst`, and had `next.json` and `restored/`, which nothing reads.
+ */
+import type { Moment } from "./moment.ts";
+
+/** A piece of the log. In format 2, its times never go back. */
+export interface Segment {
+  readonly name: string;
+  readonly first: Moment;
+  readonly last: Moment;
+  /** Zxid of the transaction before the first one, or of the base that it continues. */
+  readonly previous: bigint;
+  /** Length of its content; 0 if it is not known. */
+  readonly bytes: number;
+  /** Set for format 1, whose names tell only the first transaction. */
+  readonly old?: {
+    /** False at the start of an epoch: the end of the epoch before may be missing. */
+    readonly isLinkProven: boolean;
+    /** The transactions on both sides of each place where the clock went back. */
+    readonly turns: readonly Moment[];
+  };
+}
+
+/** A transaction that an archiver has archived. */
+export interface SeenNote extends Moment {
+  readonly name: string;
+  /** Up to this time of the leader's clock, no transaction followed. */
+  readonly untilMs: number;
+}
+
+const TIME = /^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d\.\d{3})Z$/u;
+const ZXID = /^[0-9a-f]{16}$/u;
+const BASE = /^([^/]+\/base\/([^/]+)\/)(manifest\.json|(?:snapshot|log)\.[0-9a-f]{1,16}\.zst)$/u;
+
+/** Whether a folder at the top of a store can be that of a history. */
+export function isHistoryName(folder: string): boolean {
+  return /^[\w.-]+(?:~\d+)?$/u.test(folder);
+}
+
+/** Whether an archiver gives such a name to a folder. */
+export function isFolderName(name: string): boolean {
+  const [history = "", ...below] = name.split("/");
+  const inner = /^(?:log|seen|restored|unneeded|verified|pruned|base(?:\/[0-9a-f]{16}-[^/]+)?)?$/u;
+  return isHistoryName(history) && inner.test(below.join("/"));
+}
+
+export function originName(ensemble: string): string {
+  return `${ensemble}/history.json`;
+}
+
+export function segmentName(ensemble: string, segment: Omit<Segment, "name">): string {
+  const { first, last, previous, bytes } = segment;
+  return `${ensemble}/log/${stem(first)}_${stem(last)}_${hex(previous)}_${bytes}.zst`;
+}
+
+/** Returns the name after which a listing has the segments that begin at `zxid` or later. */
+export function segmentsFrom(ensemble: string, zxid: bigint): string {
+  return `${ensemble}/log/${hex(zxid)}`;
+}
+
+/** Returns the segment that a name of format 2 stands for; null for any other object. */
+export function parseSegmentName(name: string): Segment | null {
+  const [from = "", to = "", previous = "", bytes = "", ...rest] = fieldsOf(name, "log", ".zst");
+  const [first, last] = [parseStem(from), parseStem(to)];
+  if (first === null || last === null || rest.length > 0) return null;
+  if (!ZXID.test(previous) || !/^\d{1,15}$/u.test(bytes)) return null;
+  const segment = { name, first, last, previous: BigInt(`0x${previous}`), bytes: Number(bytes) };
+  return segment.previous < first.zxid && first.zxid <= last.zxid ? segment : null;
+}
+
+/** Returns the first transaction of a segment of format 1; null for any other object. */
+export function parseOldSegmentName(name: string): Moment | null {
+  const [first = "", ...rest] = fieldsOf(name, "log", ".zst");
+  return rest.length === 0 ? parseStem(first) : null;
+}
+
+/** Returns the folder of a base, with a slash at its end. */
+export function baseFolder(ensemble: string, zxid: bigint, beginMs: number): string {
+  return `${ensemble}/base/${stem({ zxid, timeMs: beginMs })}/`;
+}
+
+/** What the name of a manifest or a part tells about its base. */
+export interface BaseName {
+  readonly manifest: string;
+  readonly zxid: bigint;
+  /** When the base was begun, by its writer's clock. */
+  readonly beginMs: number;
+}
+
+/** Returns null for an object that belongs to no base. */
+export function parseBaseName(name: string): BaseName | null {
+  const [, folder, base = ""] = BASE.exec(name) ?? [];
+  const begin = parseStem(base);
+  if (begin === null) return null;
+  return { manifest: `${folder}manifest.json`, zxid: begin.zxid, beginMs: begin.timeMs };
+}
+
+export function isManifestName(name: string): boolean {
+  return parseBaseName(name)?.manifest === name;
+}
+
+export function seenName(ensemble: string, note: Omit<SeenNote, "name">): string {
+  return `${ensemble}/seen/${stem(note)}_${timeText(note.untilMs)}.json`;
+}
+
+export function parseSeenName(name: string): SeenNote | null {
+  const [seen = "", until = "", ...rest] = fieldsOf(name, "seen", ".json");
+  const [moment, untilMs] = [parseStem(seen), parseTimeText(until)];
+  if (moment === null || untilMs === null || rest.length > 0) return null;
+  return { name, ...moment, untilMs };
+}
+
+export function markName(ensemble: string, timeMs: number): string {
+  return `${ensemble}/unneeded/${timeMs}.json`;
+}
+
+/** Returns the time of a list of unneeded objects, in ms; null for any other object. */
+export function parseMarkName(name: string): number | null {
+  const timeMs = /^[^/]+\/unneeded\/(\d+)\.json$/u.exec(name)?.[1];
+  return timeMs === undefined ? null : Number(timeMs);
+}
+
+export function verifiedName(ensemble: string, timeMs: number): string {
+  return `${ensemble}/verified/${timeMs}.json`;
+}
+
+/** Returns the time of a good drill, in ms; null for any other object. */
+export function parseVerifiedName(name: string): number | null {
+  const timeMs = /^[^/]+\/verified\/(\d+)\.json$/u.exec(name)?.[1];
+  return timeMs === undefined ? null : Number(timeMs);
+}
+
+export function prunedName(ensemble: string, zxid: bigint): string {
+  return `${ensemble}/pruned/${hex(zxid)}.json`;
+}
+
+/** Returns the zxid from which on the log is complete; null for any other object. */
+export function parsePrunedName(name: string): bigint | null {
+  const zxid = /^[^/]+\/pruned\/([0-9a-f]{16})\.json$/u.exec(name)?.[1];
+  return zxid === undefined ? null : BigInt(`0x${zxid}`);
+}
+
+const PARSERS = [
+  parseBaseName,
+  parseSegmentName,
+  parseOldSegmentName,
+  parseSeenName,
+  parseMarkName,
+  parseVerifiedName,
+  parsePrunedName,
+];
+
+/** Whether an archiver gives such a name to an object. */
+export function isObjectName(name: string): boolean {
+  return (
+    PARSERS.some((parse) => parse(name) !== null) ||
+    /^[^/]+\/(?:history|next|restored\/[0-9a-f]{8})\.json$/u.test(name)
+  );
+}
+
+/** Returns the fields of an object's name in a folder of a history; none for any other object. */
+function fieldsOf(name: string, folder: string, ending: string): string[] {
+  const [, found, file = "", ...rest] = name.split("/");
+  const isThere = found === folder && rest.length === 0 && file.endsWith(ending);
+  return isThere ? file.slice(0, -ending.length).split("_") : [];
+}
+
+function stem({ zxid, timeMs }: Moment): string {
+  return `${hex(zxid)}-${timeText(timeMs)}`;
+}
+
+function parseStem(text: string): Moment | null {
+  const [zxid = "", time = "", ...rest] = text.split("-");
+  const timeMs = parseTimeText(time);
+  if (!ZXID.test(zxid) || timeMs === null || rest.length > 0) return null;
+  return { zxid: BigInt(`0x${zxid}`), timeMs };
+}
+
+function hex(zxid: bigint): string {
+  return zxid.toString(16).padStart(16, "0");
+}
+
+function timeText(timeMs: number): string {
+  return new Date(timeMs).toISOString().replaceAll(/[-:]/gu, "");
+}
+
+function parseTimeText(text: string): number | null {
+  const timeMs = TIME.test(text) ? Date.parse(text.replace(TIME, "$1-$2-$3T$4:$5:$6Z")) : NaN;
+  return Number.isNaN(timeMs) ? null : timeMs;
+}

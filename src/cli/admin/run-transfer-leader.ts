@@ -1,0 +1,58 @@
+/** Runs `transfer-leader`: asks the leader to hand over. It decides whether the target can lead. */
+import { APACHE_CANNOT_HAND_OVER, postAdmin, type Server } from "../../admin/actions/index.ts";
+import { EnsembleError, formatDuration } from "../../base/index.ts";
+import { readCount } from "../shared/option-values.ts";
+import type { CommandDeps } from "../shared/output/command-deps.ts";
+import { Output } from "../shared/output/output.ts";
+import { withEnsemble, type SteerFlags } from "./with-ensemble.ts";
+
+export interface TransferFlags extends SteerFlags {
+  readonly to?: string;
+}
+
+export async function runTransferLeader(flags: TransferFlags, deps: CommandDeps): Promise<void> {
+  const wanted = flags.to === undefined ? undefined : readCount("--to", flags.to);
+  const result = await withEnsemble(flags, deps, async (scope, serving) => {
+    const { id, admin, isEnsemble } = findLeader(serving);
+    if (id === wanted) return { previousLeader: id, leader: id, tookMs: 0 };
+    if (!isEnsemble) throw new EnsembleError("refused", APACHE_CANNOT_HAND_OVER);
+    refuseOtherData(serving.find((server) => server.id === wanted));
+    if (admin === null) {
+      throw new EnsembleError(
+        "refused",
+        "The leader's admin server is off: see admin.enableServer",
+      );
+    }
+    const parameters = wanted === undefined ? {} : { target: String(wanted) };
+    const answer = await postAdmin(scope, admin, "transfer_leadership", parameters);
+    return { previousLeader: id, leader: answer.leader_id, tookMs: answer.took_ms };
+  });
+  new Output(flags, deps).result(result, ({ previousLeader, leader, tookMs }) => [
+    leader === previousLeader
+      ? `Server ${leader} leads already`
+      : `Server ${leader} leads now, after a hand-over of ${formatDuration(tookMs)}`,
+  ]);
+}
+
+/** A leader's data spreads to every server that needs a snapshot. */
+function refuseOtherData(target: Server | undefined): void {
+  const concerns = target?.report.concerns ?? [];
+  if (!concerns.some(({ alert, isFault }) => isFault && alert === "EnsembleTreesDiffer")) return;
+  const problem = `Server ${target?.id} has other data than the leader`;
+  throw new EnsembleError("conditionNotMet", `${problem}; 'status' shows the next step`);
+}
+
+/** Of two that claim to lead, it is the one with the later epoch. */
+function findLeader(serving: readonly Server[]): Server {
+  const [leader] = serving
+    .filter(({ report }) => report.mode === "leader")
+    .sort((left, right) => Number((right.report.zxid ?? 0n) - (left.report.zxid ?? 0n)));
+  if (leader !== undefined) return leader;
+  if (serving.some(({ report }) => report.mode === "standalone")) {
+    throw new EnsembleError("refused", "A standalone server has nobody to hand over to");
+  }
+  throw new EnsembleError(
+    "notServing",
+    "No server that answers leads; 'status' shows the next step",
+  );
+}

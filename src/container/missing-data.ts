@@ -1,0 +1,88 @@
+/**
+ * Notices data or a log that a server would start without. A member gets them back from the
+ * others, but the only voter would serve an empty or old tree.
+ */
+import { existsSync } from "node:fs";
+import { dirname, join, resolve } from "node:path";
+import { EnsembleError } from "../base/index.ts";
+import { generalWarning, type ConfigWarning, type ServerConfig } from "../config/index.ts";
+import { VERSION_FOLDER, hasLostLog } from "../storage/index.ts";
+import { zxidEpoch } from "../wire/index.ts";
+import { IMAGES, type ChosenImage, type ImageChoice } from "./choose-image.ts";
+import { hasOtherVoters } from "./run-alone.ts";
+import { namesIn, storedFiles } from "./stored-files.ts";
+
+/** @throws EnsembleError `refused`, or StorageError. */
+export async function checkMissingData(
+  config: ServerConfig,
+  chosen: ChosenImage,
+  choice: ImageChoice,
+): Promise<ConfigWarning[]> {
+  const isAlone = !hasOtherVoters(config, config.myId);
+  const remarks = [
+    findDataElsewhere(config, chosen, choice, isAlone),
+    isAlone ? await findMissingLog(config, choice.root) : null,
+  ];
+  return remarks.flatMap((one) => (one === null ? [] : [generalWarning("data_folder", one)]));
+}
+
+function findDataElsewhere(
+  { dataDir }: ServerConfig,
+  { image, variables }: ChosenImage,
+  { like, root }: ImageChoice,
+  isAlone: boolean,
+): string | null {
+  if (hasSnapshots(dataDir)) return null;
+  const usual = image.placesOf(new Map(), root).dataDir;
+  const known = IMAGES.flatMap((one) =>
+    [new Map<string, string>(), variables].map((set) => one.placesOf(set, root).dataDir),
+  );
+  const found = [...new Set([...known, join(root, "var/lib/zookeeper")])].filter(hasSnapshots);
+  if (found.length === 0) return null;
+  const problem = `there is no data in '${dataDir}', but in '${found.join("' and '")}'`;
+  const own = join(dataDir, VERSION_FOLDER);
+  // Who names an image has decided against the folders of the others.
+  const isDecided =
+    like !== undefined && found.every((one) => one !== usual && known.includes(one));
+  if (!isAlone || isDecided || existsSync(own)) return `${problem}, which is not used`;
+  throw refusal(
+    `${problem}. Correct the variables or the volume's path. To begin without data, create ` +
+      `the folder '${own}'`,
+  );
+}
+
+async function findMissingLog(config: ServerConfig, root: string): Promise<string | null> {
+  const { dataDir, dataLogDir } = config;
+  const consent = join(dataDir, "initialize");
+  if (existsSync(consent)) return null;
+  const problem = `'${dataDir}' has snapshots, but their transaction log is not in '${dataLogDir}'`;
+  const lost = (cure: string): Error =>
+    refusal(
+      `${problem}. ${cure}. If it is lost, create the file '${consent}' to go on without the ` +
+        "writes since the last snapshot",
+    );
+  if (await hasLostLog(config)) throw lost("Mount its volume");
+  const { snapshots, logs } = storedFiles(dataDir);
+  const newest = snapshots.at(-1);
+  if (newest === undefined || logs.length + storedFiles(dataLogDir).logs.length > 0) return null;
+  const beside = namesIn(dirname(dataDir)).map((name) => resolve(dirname(dataDir), name));
+  const found = [...beside, join(root, "datalog")].find((folder) => {
+    const last = storedFiles(folder).logs.at(-1);
+    // Logs of earlier epochs are those from before a restore.
+    return last !== undefined && zxidEpoch(last) >= zxidEpoch(newest) && !hasSnapshots(folder);
+  });
+  if (found !== undefined) throw lost(`There is one in '${found}': set that as the log's folder`);
+  // A restore leaves one snapshot, and a start one of zxid 0. Further ones come from logged writes.
+  if (snapshots.filter((zxid) => BigInt.asUintN(32, zxid) > 0n).length > 1) {
+    throw lost("Mount its volume, and set it as the log's folder");
+  }
+  return `${problem}. That is right only if nothing was written since the last snapshot`;
+}
+
+function hasSnapshots(folder: string): boolean {
+  return storedFiles(folder).snapshots.length > 0;
+}
+
+function refusal(why: string): Error {
+  return new EnsembleError("refused", `Cannot start: ${why}`);
+}

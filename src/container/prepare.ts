@@ -1,0 +1,186 @@
+/**
+ * Makes a server's files from the variables of a container. Nothing is written before all of them
+ * are known to be usable. A configuration file that somebody else has written or changed stays.
+ */
+import { existsSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { EnsembleError, hashText } from "../base/index.ts";
+import { ConfigError, generalWarning, isSecretSetting, readLaunch } from "../config/index.ts";
+import { parseProperties, parseServerConfig, readTextFile } from "../config/index.ts";
+import type { ConfigSource, ConfigWarning, ServerConfig } from "../config/index.ts";
+import { formatProperty } from "../config/keys/index.ts";
+import { VERSION_FOLDER } from "../storage/index.ts";
+import { PRIVATE_FILE_MODE, createFolder, writeAtomically } from "../system/files/index.ts";
+import type { Environment } from "../system/index.ts";
+import { accountForVariables, traceWarnings } from "./account.ts";
+import { JAAS_KEY } from "./bitnami-logins.ts";
+import { chooseImage, isOnVolume, type ImageChoice } from "./choose-image.ts";
+import { Draft, wrongVariable } from "./draft.ts";
+import { isInUse } from "./folder-in-use.ts";
+import { checkMissingData } from "./missing-data.ts";
+import { checkRunningAlone, hasTakenPart } from "./run-alone.ts";
+import { formatStartNote, readStartNote, startNoteFile } from "./start-note.ts";
+
+const HEADER = "# Written by 'ensemble container' at each start, unless it was changed: ";
+
+/** While this file is in `dataDir`, the root of a new ensemble still has to get its ACL. */
+export const OPEN_ROOT_NAME = "root-is-open";
+
+export interface Prepared extends Pick<Draft, "logLevel" | "rootUsers"> {
+  readonly file: string;
+  /** The name of the image whose place the server takes. */
+  readonly like: string;
+  readonly source: ConfigSource;
+  /** All warnings of the configuration, and one for each variable without effect. */
+  readonly warnings: readonly ConfigWarning[];
+}
+
+/** @throws ConfigError, EnsembleError, StorageError or FileError. */
+export async function prepareContainer(
+  env: Environment,
+  choice: ImageChoice & { readonly prepare?: boolean },
+): Promise<Prepared> {
+  const chosen = chooseImage(env, choice);
+  const { image, file } = chosen;
+  const draft = new Draft(chosen.variables);
+  image.describe(draft, chosen, choice.root);
+  draft.passOver(/^ZOO_LOG_DIR$/u, "the log goes to standard error");
+  draft.passOver(/^KAFKA_JMX_/u, "this server has no JMX");
+  draft.passOver(/^BITNAMI_DEBUG$/u, "ZOO_LOG_LEVEL sets the level of the log");
+  const found = readTextFile(file, "properties");
+  const ownText = found === null || isUnchanged(found) ? null : found;
+  const warnings = accountForVariables(draft, chosen, ownText);
+  const text = ownText ?? formatLines(draft);
+  const lines = new Map(parseProperties(text, file).map(({ key, value }) => [key, value]));
+  const source = withFallbacks(readLaunch(file, env), draft, lines, image.title);
+
+  const dataDir = lines.get("dataDir") ?? chosen.dataDir;
+  const idFile = join(dataDir, "myid");
+  const { logLevel, rootUsers } = draft;
+  const prepared = { file, like: image.title, source, warnings, logLevel, rootUsers };
+  const before = parseProperties(found ?? "", file).findLast(({ key }) => key === "dataDir");
+  const busy = [...new Set([dataDir, before?.value ?? dataDir])].find(isInUse);
+  if (busy !== undefined) {
+    const problem = `another server is running on '${busy}'`;
+    if (choice.prepare !== true) throw new EnsembleError("refused", `Cannot start: ${problem}`);
+    // `zkServer.sh restart` comes here before it stops the server.
+    warnings.push(generalWarning("launcher", `No file is written: ${problem}`));
+    return prepared;
+  }
+  // An id that an earlier start has written can be corrected until the server has used it.
+  const isIdFree = draft.id[1] !== undefined && readStartNote(dataDir)?.isAlone === false;
+  const storedId = isIdFree && !(await hasTakenPart(dataDir)) ? null : readTextFile(idFile);
+  const newFiles = new Map<string, string>();
+  const jaas = draft.logins.length === 0 ? undefined : draft.lines.get(JAAS_KEY)?.value;
+  if (jaas !== undefined) newFiles.set(jaas, draft.logins.join(""));
+  if (storedId === null) newFiles.set(idFile, `${draft.id[1] ?? "1"}\n`);
+  if (ownText === null) newFiles.set(file, text);
+  const read: typeof readTextFile = (path, kind) =>
+    newFiles.get(join(path)) ?? readTextFile(path, kind);
+  const config = tracing(draft, newFiles, () => parseServerConfig(text, file, read, source));
+  const isExpected = ({ key, code }: ConfigWarning): boolean =>
+    jaas !== undefined && key === JAAS_KEY && code === "zookeeper_differs";
+  warnings.push(...traceWarnings(draft, config.warnings).filter((one) => !isExpected(one)));
+  warnings.push(...checkMember(draft, config, storedId), ...checkVolumes(config, choice.root));
+  const note = await checkRunningAlone(config, draft, env);
+  warnings.push(...(await checkMissingData(config, chosen, choice)));
+  newFiles.set(startNoteFile(dataDir), formatStartNote(note));
+
+  const isNew = storedId === null && !existsSync(join(dataDir, VERSION_FOLDER));
+  if (isNew && config.myId === 1n && draft.rootUsers.length > 0) {
+    write(join(dataDir, OPEN_ROOT_NAME), "", false);
+  }
+  const hasSecret = [...lines].some(([key, value]) => isSecretSetting(key, value));
+  for (const [path, content] of newFiles) {
+    if (readTextFile(path, "properties") === content) continue;
+    write(path, content, path === jaas || (path === file && hasSecret));
+  }
+  return prepared;
+}
+
+function formatLines({ lines }: Draft): string {
+  const body = [...lines].map(([key, { value }]) => `${formatProperty(key, value)}\n`).join("");
+  return `${HEADER}${hashText(body)}\n${body}`;
+}
+
+function isUnchanged(text: string): boolean {
+  const end = text.indexOf("\n");
+  return text.slice(0, end) === `${HEADER}${hashText(text.slice(end + 1))}`;
+}
+
+function withFallbacks(
+  source: ConfigSource,
+  { fallbacks }: Draft,
+  lines: ReadonlyMap<string, string>,
+  title: string,
+): ConfigSource {
+  const { properties = [] } = source;
+  const added = [...fallbacks]
+    .filter(([key]) => !lines.has(key))
+    .map(([key, value]) => ({ key: `zookeeper.${key}`, value, line: 0, origin: `like ${title}` }))
+    .filter(({ key }) => properties.every((one) => one.key !== key));
+  return { ...source, properties: [...added, ...properties] };
+}
+
+/** Reports a mistake in a file that is not written yet as one of its variable. */
+function tracing<T>(draft: Draft, newFiles: ReadonlyMap<string, string>, parse: () => T): T {
+  try {
+    return parse();
+  } catch (error) {
+    if (!(error instanceof ConfigError) || !newFiles.has(error.file)) throw error;
+    const isId = error.file.endsWith("/myid");
+    const variable = isId ? draft.id[0] : draft.lines.get(error.key ?? "")?.variable;
+    error.message = `${variable ?? "The variables"}: ${error.detail}`;
+    throw error;
+  }
+}
+
+/** Two members with one id, or a member that runs alone, would each have a history of their own. */
+function checkMember(draft: Draft, config: ServerConfig, storedId: string | null): ConfigWarning[] {
+  const [name, id] = draft.id;
+  const idFile = join(config.dataDir, "myid");
+  const [list] = draft.unused.find(([one]) => one.endsWith("_SERVERS")) ?? [];
+  if (list !== undefined && !config.replicated) {
+    throw wrongVariable(list, "ENSEMBLE_LIKE to name its image: this server would run alone");
+  }
+  const isStated = [...draft.lines].some(
+    ([key, { value }]) => key.startsWith("server.") && value.includes(";"),
+  );
+  if (isStated && !config.replicated && (config.clientPort ?? config.secureClientPort) === null) {
+    throw wrongVariable(
+      name,
+      "the id of a server's line that has a client port",
+      String(config.myId),
+    );
+  }
+  if (id === undefined) {
+    if (storedId !== null || config.servers.size < 2) return [];
+    const other = draft.unused.find(
+      ([one, value]) => /_(?:MY|SERVER)_ID$/u.test(one) && value !== "1",
+    );
+    if (other !== undefined)
+      throw wrongVariable(other[0], `${name} in its place: this would be server 1`);
+    return [generalWarning("launcher", `${name} is not set, so this is server 1`)];
+  }
+  if (/^\d+$/u.test(id.trim()) && BigInt(id) === config.myId) return [];
+  if (config.replicated) {
+    const expected = `${String(config.myId)}, the id in ${idFile} (is it the right volume?)`;
+    throw wrongVariable(name, expected, id);
+  }
+  return [generalWarning("launcher", `${name}: has no effect: ${idFile} has another id`)];
+}
+
+function checkVolumes({ dataDir, dataLogDir }: ServerConfig, root: string): ConfigWarning[] {
+  return [...new Set([dataDir, dataLogDir])]
+    .filter((folder) => isOnVolume(folder, root) === false)
+    .map((folder) =>
+      generalWarning("data_folder", `${folder} is on no volume: it is lost with the container`),
+    );
+}
+
+function write(file: string, content: string, isSecret: boolean): void {
+  createFolder(dirname(file));
+  // An owner of -1 stays as it is.
+  const access = isSecret ? { mode: PRIVATE_FILE_MODE, uid: -1, gid: -1 } : undefined;
+  writeAtomically(file, content, access);
+}

@@ -1,0 +1,29 @@
+/** Lists what a data folder has, without reading it. */
+import { readdirSync } from "node:fs";
+import { join } from "node:path";
+import { errnoOf } from "../base/index.ts";
+import { VERSION_FOLDER, parseLogNames, parseSnapshotNames } from "../storage/index.ts";
+
+export interface StoredFiles {
+  /** The zxids in the files' names, oldest first. */
+  readonly snapshots: readonly bigint[];
+  readonly logs: readonly bigint[];
+}
+
+export function storedFiles(folder: string): StoredFiles {
+  const names = namesIn(join(folder, VERSION_FOLDER));
+  return {
+    snapshots: parseSnapshotNames(names).map(({ zxid }) => zxid),
+    logs: parseLogNames(names).map(({ zxid }) => zxid),
+  };
+}
+
+/** None if the folder is missing or closed. The server reports that for its own folders. */
+export function namesIn(folder: string): string[] {
+  try {
+    return readdirSync(folder);
+  } catch (error) {
+    if (errnoOf(error) === undefined) throw error;
+    return [];
+  }
+}

@@ -1,0 +1,89 @@
+/**
+ * Two ways to read the same objects. The cache of the watches costs nothing, but may be old. The
+ * API server's store has the current state, for a second look before the operator does something
+ * that cannot be undone.
+ */
+import { KubeError } from "../../kube/index.ts";
+import type { KubeClient, KubeObject, ObjectCache, ResourceType } from "../../kube/index.ts";
+
+/** The name of an ensemble or of another object in its namespace. */
+export interface FullName {
+  readonly namespace: string;
+  readonly name: string;
+}
+
+/** Reads objects. */
+export interface ClusterReader {
+  get(type: ResourceType, name: FullName): Promise<KubeObject | undefined>;
+  /** Returns all objects of a type that have the labels of an ensemble. */
+  list(type: ResourceType, ensemble: FullName): Promise<readonly KubeObject[]>;
+}
+
+const INSTANCE_LABEL = "app.kubernetes.io/instance";
+
+/** Reads from the cache that the watches fill. */
+export class CachedReader implements ClusterReader {
+  readonly #cache: ObjectCache;
+
+  constructor(cache: ObjectCache) {
+    this.#cache = cache;
+  }
+
+  get(type: ResourceType, name: FullName): Promise<KubeObject | undefined> {
+    return Promise.resolve(this.#cache.get(type, name));
+  }
+
+  list(type: ResourceType, { namespace, name }: FullName): Promise<readonly KubeObject[]> {
+    const isOurs = ({ metadata }: KubeObject): boolean =>
+      metadata.namespace === namespace && labelsOf(metadata)[INSTANCE_LABEL] === name;
+    return Promise.resolve(this.#cache.all(type).filter(isOurs));
+  }
+}
+
+/** Reads the current state from the API server. */
+export class FreshReader implements ClusterReader {
+  readonly #client: KubeClient;
+
+  constructor(client: KubeClient) {
+    this.#client = client;
+  }
+
+  async get(type: ResourceType, name: FullName): Promise<KubeObject | undefined> {
+    try {
+      return await this.#client.get(type, name);
+    } catch (error) {
+      if (error instanceof KubeError && error.code === "NOT_FOUND") return undefined;
+      throw error;
+    }
+  }
+
+  async list(type: ResourceType, { namespace, name }: FullName): Promise<readonly KubeObject[]> {
+    const labelSelector = `${INSTANCE_LABEL}=${name}`;
+    return (await this.#client.list(type, { namespace, labelSelector })).objects;
+  }
+}
+
+/** Returns an object's labels. */
+export function labelsOf(metadata: KubeObject["metadata"]): Readonly<Record<string, unknown>> {
+  const labels = metadata["labels"];
+  return typeof labels === "object" && labels !== null ? (labels as Record<string, unknown>) : {};
+}
+
+export function annotationsOf({ metadata }: KubeObject): Readonly<Record<string, string>> {
+  return (metadata["annotations"] ?? {}) as Readonly<Record<string, string>>;
+}
+
+/** Whether somebody has asked for an object to be deleted. */
+export function isBeingDeleted({ metadata }: KubeObject): boolean {
+  return metadata["deletionTimestamp"] !== undefined;
+}
+
+/** Whether a pod was deleted by force. */
+export function isAbandoned({ metadata }: KubeObject): boolean {
+  return metadata["deletionGracePeriodSeconds"] === 0;
+}
+
+/** Returns the name of a pod's node; null while it has none. */
+export function nodeNameOf(pod: KubeObject): string | null {
+  return ((pod["spec"] ?? {}) as { readonly nodeName?: string }).nodeName ?? null;
+}

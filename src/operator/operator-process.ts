@@ -1,0 +1,219 @@
+/**
+ * The operator as a process: the connection to the API server, the endpoints for probes and
+ * Prometheus, the election, and the controller. It starts and stops them in the right order. It
+ * never exits the process: the caller must stop it, even when it reports that it has lost the lead.
+ */
+import { randomUUID } from "node:crypto";
+import { messageOf, type Random, type Logger } from "../base/index.ts";
+import {
+  EventRecorder,
+  KubeClient,
+  KubeConnection,
+  LeaderElection,
+  RuntimeMetrics,
+  findLivenessProblems,
+  findReadinessProblems,
+} from "../kube/index.ts";
+import type { KubeAccess, LeaderElectionOptions } from "../kube/index.ts";
+import { TextServer, probePage, type TextPages } from "../system/http/index.ts";
+import { systemTimers } from "../system/index.ts";
+import { BackupController } from "./backup/index.ts";
+import type { MemberAccess } from "./members/member-access.ts";
+import { OperatorError } from "./operator-error.ts";
+import { Controller, WORKERS_MAX } from "./reconcile/controller.ts";
+import { NAMESPACES } from "./reconcile/observe/other-operators.ts";
+import { ENSEMBLE } from "./objects/resources.ts";
+import { addConditionMetric } from "./reconcile/status/condition-metric.ts";
+
+/** The settings of an operator. */
+export interface OperatorProcessOptions {
+  /** The address and credentials of the API server. */
+  readonly access: KubeAccess;
+  /** Empty for the whole cluster. */
+  readonly namespaces: readonly string[];
+  /** The lease's namespace; null to lead without an election, which only a sole operator may. */
+  readonly leaseNamespace: string | null;
+  /** The name of the lease. Only operators that can replace each other share a name. */
+  readonly leaseName: string;
+  /** The ports for probes and for Prometheus, which may be the same. 0 means any free port. */
+  readonly healthPort: number;
+  readonly metricsPort: number;
+  /** The image of members, unless a specification names one. */
+  readonly image: string;
+  /** The name of the pod or machine. */
+  readonly host: string;
+  readonly members: MemberAccess;
+  /** The DNS domain of the cluster; null if unknown. */
+  readonly clusterDomain: string | null;
+  readonly random: Random;
+  readonly logger: Logger;
+}
+
+/** The lease name that all operators had in the first version. */
+const FORMER_LEASE_NAME = "ensemble-operator";
+const CONTROLLER = "ensemble.dev/operator";
+
+/** A lost request must not cost the lead, which ends after 10 s without a renewal. */
+const LEASE_REQUEST_MS = 5_000;
+
+/** A running operator. */
+export class OperatorProcess {
+  readonly #options: OperatorProcessOptions;
+  readonly #connection: KubeConnection;
+  readonly #metrics: RuntimeMetrics;
+  readonly #controller: Controller;
+  readonly #backups: BackupController;
+  readonly #events: EventRecorder;
+  readonly #election: LeaderElection | null;
+  readonly #servers: { readonly port: number; readonly server: TextServer }[] = [];
+  readonly #lost: Promise<never>;
+
+  /** @throws KubeError UNREACHABLE when `access` leads to no cluster. */
+  constructor(options: OperatorProcessOptions) {
+    this.#options = options;
+    const { logger, random, host, namespaces, leaseNamespace, leaseName } = options;
+    const lost = Promise.withResolvers<never>();
+    this.#lost = lost.promise;
+    const timers = systemTimers;
+    this.#metrics = new RuntimeMetrics({
+      controller: "ensemble",
+      workersMax: WORKERS_MAX,
+      queue: () => this.#controller.queue,
+      lease: { name: leaseName, isOurs: () => this.isLeader },
+    });
+    this.#connection = new KubeConnection(options.access, timers, (...request) =>
+      this.#metrics.requested(...request),
+    );
+    const client = new KubeClient(this.#connection, timers);
+    const identity = `${host}_${randomUUID()}`;
+    this.#events = new EventRecorder({
+      client,
+      timers,
+      logger,
+      controller: CONTROLLER,
+      instance: host,
+    });
+    const tools = { client, timers, mayAct: () => this.isLeader };
+    this.#controller = new Controller({
+      ...options,
+      ...tools,
+      restoreOf: (ensemble, isFresh) => this.#backups.restoreOf(ensemble, isFresh),
+      events: this.#events,
+      observer: this.#metrics,
+      defaultImage: options.image,
+      makeUid: randomUUID,
+      lease: leaseNamespace === null ? null : `${leaseNamespace}/${leaseName}`,
+    });
+    this.#backups = new BackupController({
+      ...options,
+      ...tools,
+      events: this.#events,
+      wake: (ensemble) => this.#controller.queue.add(ensemble),
+    });
+    this.#election =
+      leaseNamespace === null
+        ? null
+        : new LeaderElection(
+            {
+              client: new KubeClient(this.#connection, timers, LEASE_REQUEST_MS),
+              timers,
+              random,
+              logger: logger.child({
+                lease: `${leaseNamespace}/${leaseName}`,
+                namespaces: namespaces.length === 0 ? "all" : namespaces,
+              }),
+            },
+            {
+              lease: { namespace: leaseNamespace, name: leaseName },
+              annotations: { [NAMESPACES]: namespaces.join(",") },
+              ...(leaseName === FORMER_LEASE_NAME
+                ? {}
+                : { predecessor: predecessorOf(leaseNamespace, leaseName) }),
+              identity,
+              onElected: () => this.#startWork(),
+              onLost: () => lost.reject(new OperatorError("LEAD_LOST", LEAD_LOST)),
+            },
+          );
+    this.#addServers();
+  }
+
+  /** Rejects with OperatorError LEAD_LOST when the operator may not act any more. */
+  get lost(): Promise<never> {
+    return this.#lost;
+  }
+
+  /** Whether the operator may act at this moment. */
+  get isLeader(): boolean {
+    return this.#election === null || this.#election.isLeader;
+  }
+
+  /** @throws OperatorError PORT_TAKEN. */
+  async start(): Promise<void> {
+    const { logger } = this.#options;
+    for (const { port, server } of this.#servers) {
+      try {
+        await server.listen(port);
+        logger.info("Listening", { port: server.port });
+      } catch (error) {
+        const text = messageOf(error);
+        throw new OperatorError("PORT_TAKEN", `Cannot listen on port ${port}: ${text}`);
+      }
+    }
+    this.#controller.startCache();
+    this.#backups.startCache();
+    if (this.#election === null) this.#startWork();
+    else this.#election.start();
+  }
+
+  /** Stops all work, releases the lease, and closes everything. */
+  async stop(): Promise<void> {
+    await this.#backups.stop();
+    await this.#controller.stop();
+    await this.#events.flush();
+    await this.#election?.stop();
+    for (const { server } of this.#servers) await server.close();
+    this.#connection.close();
+  }
+
+  #startWork(): void {
+    this.#controller.startWork();
+    this.#backups.startWork();
+  }
+
+  #addServers(): void {
+    const { healthPort, metricsPort, logger } = this.#options;
+    const sources = { cache: this.#controller.cache, queue: this.#controller.queue };
+    const health = {
+      "/healthz": () => probePage(findLivenessProblems(sources)),
+      "/readyz": () => probePage(findReadinessProblems(sources)),
+    };
+    addConditionMetric(this.#metrics, () =>
+      this.isLeader ? this.#controller.cache.all(ENSEMBLE) : [],
+    );
+    const metrics = {
+      "/metrics": async () => ({ status: 200, ...(await this.#metrics.render()) }),
+    };
+    const isShared = healthPort === metricsPort && healthPort !== 0;
+    const add = (port: number, pages: TextPages): void => {
+      this.#servers.push({ port, server: new TextServer(pages, logger) });
+    };
+    add(healthPort, isShared ? { ...health, ...metrics } : health);
+    if (!isShared) add(metricsPort, metrics);
+  }
+}
+
+const LEAD_LOST = "Another operator leads, or the lease could not be renewed in time";
+
+/**
+ * Returns the lease of an operator of the first version that this operator replaces. The lease of a
+ * release has the name of its Deployment, and the names of its pods start with that name.
+ */
+function predecessorOf(
+  namespace: string,
+  leaseName: string,
+): LeaderElectionOptions["predecessor"] & object {
+  return {
+    lease: { namespace, name: FORMER_LEASE_NAME },
+    isHeldBy: (holder) => holder.startsWith(`${leaseName}-`),
+  };
+}
