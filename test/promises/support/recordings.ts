@@ -5,9 +5,13 @@ import type { Facts } from "./facts.ts";
 
 const RECORDINGS = join(import.meta.dirname, "../../fixtures/releases");
 
-/** The first release. Where it conflicts with the second one, the second one holds. */
+/** The two builds that were released as 0.1.0. */
 export const FIRST = "6fe87c7";
 export const SECOND = "daf11d0";
+/** Version 0.2.0. */
+export const THIRD = "6ecf53d";
+/** The oldest comes first. Where releases conflict, the newest holds. */
+export const RELEASES: readonly string[] = [FIRST, SECOND, THIRD];
 /** The commit that introduced data format 2. Only its encrypted files count as released. */
 export const FORMAT_2 = "bac0f53";
 
