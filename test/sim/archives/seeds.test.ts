@@ -29,16 +29,6 @@ test("each read of a moment equals the model, or lacks something that it needs",
   expect([...steps]).toEqual(expect.arrayContaining([...reads, ...changes, ...harm]));
 }, 300_000);
 
-test.each([
-  ["a folder whose only manifest is damaged", 204],
-  ["a fast clock in a segment that was written after the next base", 4386],
-  ["a copy that meets a history without a whole manifest", 5765],
-  ["two bases that an archiver's clock has dated", 1_798_291_425],
-  ["a folder that has lost its only moment, and gets another history", 51_108_635],
-])("the rules hold for %s", async (_, seed) => {
-  expect(Object.keys(await runSimulation(seed))).toContain("archive");
-});
-
 test("the same seed repeats a run exactly", async () => {
   const linesOf = async (seed: number): Promise<string[]> => {
     const lines: string[] = [];

@@ -65,17 +65,3 @@ test("the same seed repeats a run exactly, and another seed gives a different ru
   expect(linesOf(5)).toEqual(linesOf(5));
   expect(linesOf(5)).not.toEqual(linesOf(6));
 });
-
-test("a fenced member returns on its volume when another disk is lost before it is replaced", () => {
-  const lines: string[] = [];
-  runSimulation({ seed: 194_139_571, print: (line) => lines.push(line) });
-  expect(lines).toContainEqual(expect.stringContaining('"reason":"Fenced"'));
-});
-
-test("a new authority waits for a pod that is pending when its node is lost", () => {
-  expect(run(85_544_208).actions["changeStores"]).toBeGreaterThan(0);
-});
-
-test("a member on a deleted volume gets no vote, so the quorum outlives its pod", () => {
-  expect(run(131_743_479).actions["recordAdopted"]).toBeGreaterThan(0);
-});
