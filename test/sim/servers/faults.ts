@@ -164,8 +164,13 @@ export class Faults {
       scheduler.after(1, () => this.#awaitChange(withinMs));
       return;
     }
+    const { slowDiskFactor, slowsLeaderAfterMs } = this.#options;
     for (const { sid, disk, isLeading } of servers) {
-      if (old.includes(sid) && !isLeading) disk.slowness = this.#options.slowDiskFactor;
+      if (old.includes(sid) && !isLeading) disk.slowness = slowDiskFactor;
+      if (!isLeading || slowsLeaderAfterMs === undefined) continue;
+      scheduler.after(slowsLeaderAfterMs, () => {
+        if (this.#isOn) disk.slowness = slowDiskFactor;
+      });
     }
     this.#later(withinMs, () => {
       if (this.#isOn) for (const server of servers) server.crash(true);
@@ -242,14 +247,11 @@ export class Faults {
   #rot(): void {
     if (!this.#maySpoil) return;
     const victim = this.#victim();
-    const { random, servers } = this.#world;
-    const { rotsInBlackout = false, downMaxMs } = this.#options;
-    const crashing = rotsInBlackout ? servers : random.next() < 0.5 ? [victim] : [];
-    for (const server of crashing) {
-      server.crash(true);
-      this.#later(downMaxMs, () => server.start());
+    if (this.#world.random.next() < 0.5) {
+      victim.crash(true);
+      this.#later(this.#options.downMaxMs, () => victim.start());
     }
-    this.#spoilt = { server: victim, file: victim.rot(rotsInBlackout ? "newest-log" : "any") };
+    this.#spoilt = { server: victim, file: victim.rot("any") };
   }
 
   #skew(): void {

@@ -52,14 +52,14 @@ export interface FaultOptions {
   readonly wipeEveryMs: number;
   /** A bit of a server's log or snapshot changes, under the same condition. */
   readonly rotEveryMs: number;
-  /** If true, all machines lose power first, and the newest log is damaged. @default false */
-  readonly rotsInBlackout?: boolean;
   /**
    * If set, all machines lose power up to this long after a leader has proposed a configuration whose
    * quorums need a new voter. The old followers' disks are slow meanwhile. All stay down until the
    * faults end.
    */
   readonly blackoutInChangeMs?: number;
+  /** If set, the leader's disk also becomes slow, this long after that proposal. */
+  readonly slowsLeaderAfterMs?: number;
   /** The digest of a running server's tree changes, under the same condition. @default 0 */
   readonly skewEveryMs?: number;
   /**

@@ -93,39 +93,6 @@ export const rottenDisks: Partial<SimOptions> = {
   },
 };
 
-/** Bits change in logs, while power is lost again and again, often everywhere. */
-export const rottenLogs: Partial<SimOptions> = {
-  ...busy,
-  snapCount: 60,
-  requestEveryMs: 60,
-  disk: { syncMinMs: 0, syncMaxMs: 5 },
-  faults: {
-    ...noFaults,
-    leaderBias: 0.3,
-    crashEveryMs: 300,
-    crashAllChance: 0.4,
-    downMaxMs: 1_500,
-    partitionEveryMs: 400,
-    partitionMaxMs: 800,
-    rotEveryMs: 300,
-  },
-};
-
-/** The newest log is damaged in a blackout, often while one server lags. */
-export const rottenEnds: Partial<SimOptions> = {
-  ...rottenLogs,
-  faultyMs: 15_000,
-  faults: {
-    ...noFaults,
-    leaderBias: 0,
-    downMaxMs: 1_500,
-    partitionEveryMs: 700,
-    partitionMaxMs: 1_400,
-    rotEveryMs: 1_500,
-    rotsInBlackout: true,
-  },
-};
-
 /** Connections break and servers crash often, with few transactions kept in memory. */
 export const restless: Partial<SimOptions> = {
   ...busy,
@@ -283,4 +250,11 @@ export const halfKnownChanges: Partial<SimOptions> = {
   network: { delayMinMs: 0, delayMaxMs: 3, spikeChance: 0, spikeMs: 0, splitChance: 0 },
   members: { spares: 2, votersMin: 2, changeEveryMs: 20, handOverEveryMs: 0 },
   faults: { ...noFaults, blackoutInChangeMs: 40 },
+};
+
+/** A blackout in a change of the voters leaves a new voter with the longest log. */
+export const newVoterAhead: Partial<SimOptions> = {
+  ...halfKnownChanges,
+  disk: { syncMinMs: 1, syncMaxMs: 4 },
+  faults: { ...noFaults, blackoutInChangeMs: 100, slowDiskFactor: 200, slowsLeaderAfterMs: 10 },
 };

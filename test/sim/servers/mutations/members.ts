@@ -1,5 +1,5 @@
 /** Defects in changes of the members. */
-import { changingMembers, halfKnownChanges } from "./circumstances.ts";
+import { changingMembers, newVoterAhead } from "./circumstances.ts";
 import type { Mutation } from "./mutation.ts";
 
 const proposals = "src/zab/leading/proposals.ts";
@@ -35,7 +35,7 @@ export const memberMutations: readonly Mutation[] = [
     name: "proposal-unheard",
     defect: "a server that lacks a proposed configuration follows no new voter",
     seenIn: "this server, found here",
-    override: halfKnownChanges,
+    override: newVoterAhead,
     edits: [
       {
         file: "src/zab/election/election.ts",

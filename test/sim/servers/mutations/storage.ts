@@ -5,9 +5,7 @@ import {
   powerCuts,
   restless,
   rottenDisks,
-  rottenEnds,
   rottenLogInLag,
-  rottenLogs,
 } from "./circumstances.ts";
 import type { Mutation } from "./mutation.ts";
 
@@ -117,7 +115,7 @@ export const storageMutations: readonly Mutation[] = [
     name: "damage-as-end",
     defect: "a damaged record is taken as the end of the log, wherever it is",
     seenIn: "decision 0009",
-    override: rottenLogs,
+    override: rottenLogInLag,
     edits: [
       {
         file: "src/storage/log/log-file-reader.ts",
@@ -130,7 +128,7 @@ export const storageMutations: readonly Mutation[] = [
     name: "last-damage-as-end",
     defect: "damage to the last record is taken for a torn end",
     seenIn: "this server, found here",
-    override: rottenEnds,
+    override: rottenLogInLag,
     edits: [
       {
         file: "src/storage/log/log-damage-format.ts",
