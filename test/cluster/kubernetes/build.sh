@@ -42,7 +42,8 @@ compile() {
   done
   flags+=" -X helm.sh/helm/v3/internal/version.version=$(go list -m -f '{{.Version}}' helm.sh/helm/v3)"
   flags+=" -X helm.sh/helm/v3/pkg/chartutil.k8sVersionMajor=1 -X helm.sh/helm/v3/pkg/chartutil.k8sVersionMinor=${minor#1.}"
-  CGO_ENABLED=0 go build -trimpath -o "$bin/" -ldflags "$flags" "$@"
+  # The compiler is faster if it collects its garbage less often.
+  GOGC=400 CGO_ENABLED=0 go build -trimpath -o "$bin/" -ldflags "$flags" "$@"
 }
 
 version="$(find . ../build.sh -type f | sort | xargs cat | sha256sum) $minor ${node:+with a node}"
