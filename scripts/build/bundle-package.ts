@@ -4,8 +4,14 @@ import { build, type Plugin } from "rolldown";
 import { manifest } from "../../src/system/installation.ts";
 import { programOptions } from "./bundle-options.ts";
 
-/** Files of `src/`, without their extension. The first release had its library in `client/`. */
-export const LIBRARY_ENTRIES = ["index", "client/index", "testing/index"];
+/** Files of `src/`, without their extension. Programs for 0.1.0 import the last three by their paths. */
+export const LIBRARY_ENTRIES = [
+  "index",
+  "testing/index",
+  "client/index",
+  "recipes/index",
+  "wire/index",
+];
 
 const PACKAGES = /^[^./]/u;
 const { platform, treeshake } = programOptions;

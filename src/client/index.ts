@@ -50,12 +50,12 @@ export type { RemovableWatches } from "./watch-removal.ts";
 export { MultiError, ZkError, hasCode } from "./zk-error.ts";
 export type { ZkErrorCode, ZkErrorOptions } from "./zk-error.ts";
 
-/** @public The first version of the library offered these here. */
+/** @public Version 0.1.0 offered these here. */
 export { formatAddress as formatServer } from "../base/index.ts";
 /** @public */
 export type { Timers } from "../system/index.ts";
 /** @public */
-export { Perms, openAcl } from "../wire/index.ts";
+export { Perms, joinPath, openAcl, parentPath } from "../wire/index.ts";
 /** @public */
 export type { Acl, Id, Stat } from "../wire/index.ts";
 /** @public */

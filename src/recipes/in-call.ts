@@ -1,5 +1,5 @@
 /** Lets an error name the call of a recipe, and not one of the requests that it is made of. */
-import { ZkError } from "../client/index.ts";
+import { MultiError, ZkError } from "../client/index.ts";
 
 /** The beginning of a request's message: its action, and its path if it has one. */
 const REQUEST = /^Cannot (?:commit multi: operation \d+ on )?[^':]*(?:'.*?')?: /u;
@@ -20,7 +20,7 @@ export async function inCall<T>(
 
 /**
  * Returns an error with the code and reason of `error`, and with this action and path. The signal's
- * reason stays as it is.
+ * reason stays as it is. A `MultiError` stays one, as in 0.1.0, with the `name` of 0.2.0.
  */
 export function asErrorOf(
   action: string,
@@ -31,5 +31,8 @@ export function asErrorOf(
   if (error === signal?.reason) return error;
   const { code, outcomeUnknown } = error;
   const reason = error.message.replace(REQUEST, "");
-  return ZkError.because(code, action, { path, reason, outcomeUnknown, cause: error });
+  const named = ZkError.because(code, action, { path, reason, outcomeUnknown, cause: error });
+  if (!(error instanceof MultiError)) return named;
+  Object.setPrototypeOf(named, MultiError.prototype);
+  return Object.assign(named, { failedIndex: error.failedIndex, codes: error.codes });
 }

@@ -52,8 +52,8 @@ export async function unlessAborted<T>(
 }
 
 /** Resolves after a moment, or when `signal` aborts. */
-export function pauseBeforeRetry(signal?: AbortSignal, ms = PAUSE_MS): Promise<void> {
-  return pause(systemTimers, ms, signal);
+export async function pauseBeforeRetry(signal?: AbortSignal, ms = PAUSE_MS): Promise<void> {
+  await pause(systemTimers, ms, signal);
 }
 
 /** Whether `error` tells of the end of a session, and the client has or gets another one. */

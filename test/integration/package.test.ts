@@ -152,7 +152,7 @@ test("the package shows the pages that its messages name", async () => {
   expect(await node(program, "docs", "tools/doctor#voters")).toMatch(/^#+ `?voters`?\n/u);
 });
 
-test("the package exports what is documented, and no other inner file", () => {
+test("the package exports what is documented, and its other files as 0.1.0 did", () => {
   const { resolve } = createRequire(join(folder, "program.js"));
   const programs = ["start", "ensemble", "kubectl-ensemble"].map((name) => `dist/main/${name}.js`);
   const [crd] = readdirSync(join(installed, "crds"));
@@ -163,7 +163,25 @@ test("the package exports what is documented, and no other inner file", () => {
   }
   for (const file of ["dist/library/client.js", "dist/main/server.chunk.js", "README.md"]) {
     expect(statSync(join(installed, file)).isFile()).toBe(true);
-    expect(() => resolve(`ensemble/${file}`)).toThrow('is not defined by "exports"');
+    expect(resolve(`ensemble/${file}`)).toBe(join(installed, file));
+  }
+});
+
+test.for([
+  ["client/index", "EnsembleClient"],
+  ["client/zk-error", "MultiError"],
+  ["recipes/index", "Queue"],
+  ["recipes/locks/lock", "Lock"],
+  ["wire/index", "Perms"],
+])("dist/%s.js of 0.1.0 gives the library's own %s", async ([file, name]) => {
+  const program = `
+    const paths = ["ensemble", "ensemble/dist/${file}.js"];
+    const isSame = ([one, other]) => "${name}" in one && one.${name} === other.${name};
+    Promise.all(paths.map((path) => import(path))).then((imported) => {
+      console.log(JSON.stringify([imported, paths.map((path) => require(path))].map(isSame)));
+    });`;
+  for (const flags of [[], ["--no-experimental-require-module"]]) {
+    expect(await node(...flags, "--eval", program)).toBe("[true,true]\n");
   }
 });
 
@@ -183,12 +201,14 @@ test.for([
 ])("TypeScript finds the types with %s", async (flags) => {
   const program = `
     import { Lock, type EnsembleClient, type Stat } from "ensemble";
+    import { Queue } from "ensemble/dist/recipes/index.js";
     import { startEnsemble } from "ensemble/testing";
     import { connect } from "ensemble-client";
     export async function run(): Promise<Stat | null> {
       await using ensemble = await startEnsemble({ servers: 3 });
       const own: EnsembleClient = await ensemble.connect();
       await new Lock(own, "/lock").run(async () => undefined);
+      await new Queue(own, "/queue").put("job");
       const client = await connect(ensemble.connectString);
       // @ts-expect-error The types are not 'any'.
       await client.create(1);

@@ -164,7 +164,7 @@ function formatDigests({ replica }: ServerFacts): string {
 }
 
 function formatMonitor(facts: ServerFacts): string {
-  const values = monitorValues(facts);
+  const values = monitorValues(facts, "mntr");
   return values.map(([name, value]) => `zk_${name}\t${String(value)}\n`).join("");
 }
 

@@ -3,6 +3,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { DoubleBarrier, Group, KeptNode, LiveConfig, Perms, Queue } from "../../../src/index.ts";
 import {
   Counter,
+  MultiError,
   Partitioner,
   Semaphore,
   Services,
@@ -278,6 +279,8 @@ test("errors of a put and of a counter name the call and the path", async () => 
   await expect(new Counter(steady, "/barred").add()).rejects.toThrow(
     `Cannot change the counter ${reason}`,
   );
+  await expect(new Queue(steady, "/barred").put("a")).rejects.toBeInstanceOf(MultiError);
+  await expect(new Counter(steady, "/barred").add()).rejects.toBeInstanceOf(MultiError);
   await expect(new Queue(steady, "/large").put(HUGE)).rejects.toThrow(
     /^Cannot add to the queue '\/large': (?!Cannot)/u,
   );
