@@ -14,7 +14,7 @@ const hex = v.pipe(
 );
 const fingerprints = v.nullish(v.object({ certificate: word, trusted: v.array(text) }), null);
 
-/** Optional fields are those that servers of an earlier version lack. */
+/** Optional fields are those that servers of 0.1.0 may lack. */
 const always = {
   server_id: whole,
   quorum_sasl_step: v.optional(whole),

@@ -79,7 +79,7 @@ export class EnsembleClient extends ClientSession {
   }
 
   /**
-   * Connects as the first version of the library did: the client stays with the given servers, and
+   * Connects as the first build of 0.1.0 did: the client stays with the given servers, and
    * ends with its session. New programs call the function `connect`.
    */
   static async connect(

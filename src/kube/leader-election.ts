@@ -38,8 +38,8 @@ export interface LeaderElectionOptions {
   /** Annotations of the lease while this process holds it. @default none */
   readonly annotations?: Readonly<Record<string, string>>;
   /**
-   * The lease by which an earlier version of the operator led the same objects. If a holder that
-   * matches `isHeldBy` has it, it must have ended first.
+   * The lease by which the operator of the first build of 0.1.0 led the same objects. If a holder
+   * that matches `isHeldBy` has it, it must have ended first.
    */
   readonly predecessor?: {
     readonly lease: Required<ObjectName>;
@@ -138,7 +138,7 @@ export class LeaderElection {
     return true;
   }
 
-  /** Returns the holder that still leads by an earlier version's lease; empty if nobody does. */
+  /** Returns who still leads by the lease of the first build of 0.1.0; empty if nobody does. */
   async #findPredecessor(): Promise<string> {
     const { predecessor } = this.#options;
     if (predecessor === undefined || this.#formerLease === undefined) return "";

@@ -49,7 +49,7 @@ export interface OperatorProcessOptions {
   readonly logger: Logger;
 }
 
-/** The lease name that all operators had in the first version. */
+/** The lease name that all operators had in the first build of 0.1.0. */
 const FORMER_LEASE_NAME = "ensemble-operator";
 const CONTROLLER = "ensemble.dev/operator";
 
@@ -205,8 +205,8 @@ export class OperatorProcess {
 const LEAD_LOST = "Another operator leads, or the lease could not be renewed in time";
 
 /**
- * Returns the lease of an operator of the first version that this operator replaces. The lease of a
- * release has the name of its Deployment, and the names of its pods start with that name.
+ * Returns the lease of an operator of the first build of 0.1.0 that this operator replaces. The
+ * lease of a release has the name of its Deployment, and the names of its pods start with it.
  */
 function predecessorOf(
   namespace: string,

@@ -1,7 +1,7 @@
 /**
  * Decides whether a tree is the one that the digests in its transactions speak of.
  *
- * Mostly the two digests are equal. But a leader of ZooKeeper, or of an older Ensemble, predicts
+ * Mostly the two digests are equal. But a leader of ZooKeeper, or of Ensemble 0.1.0, predicts
  * that a parent's counter wraps around, while every tree keeps it at its end. Its digests then
  * count a *phantom* in place of that parent, and the error is handed on from digest to digest until
  * the leader has no proposal left. The log does not tell when the leader dropped a phantom or had

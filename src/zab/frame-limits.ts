@@ -69,7 +69,7 @@ export class FrameLimits {
 
   #limitOf({ frameBytesMax, knowsHandOver }: ServerExtensions): number {
     if (frameBytesMax !== undefined) return frameBytesMax;
-    // Earlier Ensemble versions do not report a limit; they have the same settings as this server.
+    // The first build of 0.1.0 reports no limit; it has the same settings as this server.
     const isOurs = knowsHandOver !== undefined;
     return isOurs ? this.own : this.#zookeepers;
   }

@@ -13,7 +13,7 @@ test("a leader applies the lowest request limit of itself and its learners", () 
   expect(limits.inForce).toBe(4000);
   limits.admit(2n, { ...ours, frameBytesMax: 3000 });
   expect(limits.inForce).toBe(3000);
-  // The server has an earlier version, which does not report its limit.
+  // The server has the first build of 0.1.0, which does not report its limit.
   limits.admit(2n, ours);
   expect(limits.inForce).toBe(4000);
   // ZooKeeper servers do not report a limit.

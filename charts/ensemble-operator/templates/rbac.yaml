@@ -190,8 +190,9 @@ subjects:
 ---
 {{- end }}
 # In its own namespace: the lease by which one of the release's pods leads. No other can be written:
-# in an upgrade from the first version, where every release had the lease "ensemble-operator", the old
-# pods lead no more once this is there, and the new ones read it to wait for their end.
+# in an upgrade from the first build of 0.1.0, where every release had the lease
+# "ensemble-operator", the old pods lead no more once this is there, and the new ones read it to
+# wait for their end.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:

@@ -1,6 +1,6 @@
 /**
  * Finds out whether two ensembles have written to one history. Archivers prevent that, except for
- * a copy of the disks that nothing tells from the original. Archivers of format 1 did not.
+ * a copy of the disks that nothing tells from the original. Archivers of format 1 (0.1.0) did not.
  */
 import { zxidCounter } from "../../wire/index.ts";
 import { spellMoment, type Moment } from "../names/moment.ts";

@@ -37,7 +37,7 @@ export interface Manifest {
   readonly snapshot: BasePart;
   /** Null if the snapshot is exact by itself. */
   readonly log: BasePart | null;
-  /** Both are null in format 1. */
+  /** Both are null in format 1 (0.1.0). */
   readonly lineage: Lineage | null;
   readonly stamps: Stamps | null;
 }

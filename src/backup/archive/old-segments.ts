@@ -1,6 +1,6 @@
 /**
- * Describes the segments of format 1, whose names tell only their first transaction. The rest of
- * the code sees them as it sees those of format 2.
+ * Describes the segments of format 1 (0.1.0), whose names tell only their first transaction. The
+ * rest of the code sees them as it sees those of format 2.
  */
 import { toError } from "../../base/index.ts";
 import { zxidCounter, zxidEpoch } from "../../wire/index.ts";

@@ -9,7 +9,7 @@ import { openArchive } from "./open-archive.ts";
 export interface HistorySummary {
   /** The name that chooses it. The first of several under one name ends with `~1`. */
   readonly name: string;
-  /** `host:port` of its last known voters; none in format 1. */
+  /** `host:port` of its last known voters; none in format 1 (0.1.0). */
   readonly members: readonly string[];
   /** The first and the last time of each unbroken range, in ms. */
   readonly spans: readonly (readonly [number, number])[];

@@ -30,7 +30,7 @@ export interface Candidate {
 /** A reason says why the ensemble does not continue the history. */
 export type Verdict = "same" | "unknown" | { readonly reason: string };
 
-/** Restores of format 1 raised the epoch by so much, and left no other mark. */
+/** Restores of format 1 (0.1.0) raised the epoch by so much, and left no other mark. */
 const RESTORE_EPOCHS = 1000;
 
 /** A follower that feeds an archiver may lag. It has the time between so many PINGs to catch up. */

@@ -12,7 +12,7 @@ export const RESTORED_NOTE_NAME = "restored.json";
 
 const NOTE_BYTES_MAX = 16 * 1024;
 
-/** The first versions left no mark, and skipped at least so many epochs. */
+/** Restores of 0.1.0 left no mark, and skipped at least so many epochs. */
 const UNMARKED_EPOCH_MIN = 1000;
 
 export interface RestoredNote {

@@ -16,7 +16,7 @@
  * A moment is `<zxid>-<time>`. Zxids have 16 hexadecimal digits, so names sort as history does. The
  * names of segments tell all that a plan needs: holes, overlaps, and clocks that went back.
  *
- * Format 1 named a segment `<first>.zst`, and had `next.json` and `restored/`, which nothing reads.
+ * Format 1 (0.1.0) named a segment `<first>.zst`. Nothing reads its `next.json` and `restored/`.
  */
 import type { Moment } from "./moment.ts";
 
@@ -29,7 +29,7 @@ export interface Segment {
   readonly previous: bigint;
   /** Length of its content; 0 if it is not known. */
   readonly bytes: number;
-  /** Set for format 1, whose names tell only the first transaction. */
+  /** Set for format 1 (0.1.0), whose names tell only the first transaction. */
   readonly old?: {
     /** False at the start of an epoch: the end of the epoch before may be missing. */
     readonly isLinkProven: boolean;
@@ -85,7 +85,7 @@ export function parseSegmentName(name: string): Segment | null {
   return segment.previous < first.zxid && first.zxid <= last.zxid ? segment : null;
 }
 
-/** Returns the first transaction of a segment of format 1; null for any other object. */
+/** Returns the first transaction of a segment of format 1 (0.1.0); null for any other object. */
 export function parseOldSegmentName(name: string): Moment | null {
   const [first = "", ...rest] = fieldsOf(name, "log", ".zst");
   return rest.length === 0 ? parseStem(first) : null;

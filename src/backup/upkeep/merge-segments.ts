@@ -1,6 +1,6 @@
 /**
- * Merges the small segments in an archive: those of format 1, of archivers that were stopped, and
- * of several archivers side by side. A segment goes only after another one holds all of it.
+ * Merges the small segments in an archive: those of format 1 (0.1.0), of archivers that were
+ * stopped, and of several archivers side by side. A segment goes only after another holds all of it.
  */
 import { payloadZxid } from "../../wire/index.ts";
 import type { Archive } from "../archive/archive.ts";
@@ -59,7 +59,7 @@ function findGroups({ segments, bases, damage }: Archive): Segment[][] {
   return groups.filter(({ length }) => length > 1);
 }
 
-/** A name of format 2 must not claim what a segment of format 1 does not prove. */
+/** A name of format 2 must not claim what a segment of format 1 (0.1.0) does not prove. */
 async function isMergeable(store: ArchiveStore, read: ReadSegment): Promise<boolean> {
   const { segment, payloads, error } = read;
   if (error !== null || segment.old?.isLinkProven === false) return false;

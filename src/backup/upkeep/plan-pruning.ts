@@ -44,7 +44,7 @@ export function planPruning(
   if (needed === undefined) return null;
   const kept = new Set(periodsOf(retention).flatMap((periods) => firstOfEach(bases, periods)));
   const oldBases = archive.bases.slice(0, archive.bases.indexOf(needed));
-  // The newest segment stays, because an archiver of format 1 may have left no other proof.
+  // The newest segment stays, because an archiver of format 1 (0.1.0) may have left no other proof.
   const oldSegments = archive.segments
     .slice(0, -1)
     .filter(({ last }) => last.zxid <= needed.exactFrom)

@@ -47,7 +47,7 @@ function otherNames(folder: string): string[] {
     inLatin1,
     // Without a UTF-8 locale, Java replaces these letters in file names by question marks.
     ...[folder, inLatin1].map((name) => name.replaceAll(/[^ -~]/g, "?")),
-    // Earlier versions of Ensemble decoded a Latin-1 file like this.
+    // The first build of 0.1.0 decoded a Latin-1 file like this.
     folder.replaceAll(/[^ -~]/g, "\uFFFD"),
     folder.normalize("NFC"),
     folder.normalize("NFD"),

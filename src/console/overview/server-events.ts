@@ -9,7 +9,7 @@ export type Wording = readonly [tone: Tone, text: string];
 const ids = v.array(v.number());
 const keys = v.array(v.string());
 
-/** Servers of an earlier version do not tell it. */
+/** Servers of 0.1.0 do not tell it. */
 const standstill = { stood_still: v.optional(v.boolean(), false) };
 
 const serverEvent = v.variant("kind", [

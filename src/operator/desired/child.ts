@@ -38,8 +38,8 @@ export const MEMBER_PORTS = { quorum: 2888, election: 3888, metrics: 7000, admin
 
 /**
  * The port at which members of a new ensemble listen for clients, whatever the port of their
- * Service is. It is part of the membership and stays. Ensembles of the first version have another
- * port if their spec had one.
+ * Service is. It is part of the membership and stays. Ensembles of the first build of 0.1.0 have
+ * another port if their spec had one.
  */
 export const CLIENT_PORT = 2181;
 

@@ -30,7 +30,7 @@ export function buildNetworkPolicy(owner: Owner): SpecObject | null {
   if (!networkPolicy.enabled) return null;
   const members = { podSelector: { matchLabels: memberLabels(ensemble) } };
   const isImporting = ensemble.status?.phase === "Importing";
-  // The port that the pod declares, and those that members of the first version may use.
+  // The port that the pod declares, and those that members of the first build of 0.1.0 may use.
   const clientPorts = ["client", ...new Set([CLIENT_PORT, service.client.port])];
   const observerPort = observerPortOf(ensemble.spec.config);
   const archivers = {

@@ -1,8 +1,8 @@
 /**
  * The recorded state of a local ensemble, kept in `ensemble.json` in its folder. It has what the
  * operator on Kubernetes keeps in the status of the object, and also the last known membership and
- * the ports of each member. Files of the first version, which has only the number of members, are
- * converted when they are read.
+ * the ports of each member. Files of version 1 (before 0.1.0), which has only the number of
+ * members, are converted when they are read.
  */
 import { isRecord } from "../../base/index.ts";
 import { FileError, readTextIfExists, writeAtomically } from "../../system/files/index.ts";
@@ -21,7 +21,7 @@ export interface EnsembleState extends Omit<Recorded, "firstSid" | "imported" | 
   readonly members: readonly RecordedPorts[];
 }
 
-/** The first version of the content. */
+/** Version 1 of the content, from builds before 0.1.0. */
 interface FirstState {
   readonly version: 1;
   readonly namespace: string;
@@ -35,8 +35,8 @@ interface FirstState {
 /**
  * Reads the state; returns null if there is none.
  *
- * @param mayFound - whether a member still has an unused permission to form the ensemble. The first
- *     version does not record this.
+ * @param mayFound - whether a member still has an unused permission to form the ensemble. Version 1
+ *     does not record this.
  * @throws FileError when the file cannot be read, or is not from `ensemble up`.
  */
 export function readEnsembleState(
@@ -77,8 +77,8 @@ export function newEnsembleState(namespace: string, name: string): EnsembleState
 }
 
 /**
- * Converts the first version. The ensemble is still forming if a permission to form it is left,
- * because servers use up the permission at their first start.
+ * Converts version 1, from before 0.1.0. The ensemble is still forming if a permission to form it
+ * is left, because servers use up the permission at their first start.
  */
 function upgrade(first: FirstState, mayFound: (sid: number) => boolean): EnsembleState {
   const { namespace, name, members, ensembleId, bootstrappedReplicas } = first;

@@ -55,7 +55,7 @@ export class LocalFolder {
     this.#options = options;
     this.#lock = lock;
     this.#claims = claims;
-    // A state that the first version wrote may lack the identity.
+    // A state from before 0.1.0 may lack the identity.
     this.#state = { ...state, ensembleUid: state.ensembleUid ?? randomUUID() };
     this.#keepPorts(ports);
   }

@@ -20,7 +20,7 @@ export interface MemberState {
   readonly voters: readonly number[] | null;
   readonly ensembleUid: string | null;
   readonly diskProblem: DiskProblem | null;
-  /** Undefined if it does not report them, like servers of an earlier version. */
+  /** Undefined if it does not report them, like servers of the first build of 0.1.0. */
   readonly settings?: ReportedSettings | undefined;
   readonly tls?: ReportedTls | undefined;
   readonly staged?: ReportedStaging | null | undefined;

@@ -36,7 +36,7 @@ export interface MemberPlaces {
 const POD_PLACES: MemberPlaces = {
   portsOf: ({ ensemble, members }, sid) => {
     const { clientPort: client = CLIENT_PORT } = members.find((one) => one.sid === sid) ?? {};
-    // The first version of the operator gave pods the port of the Service. It did so even when that
+    // The first build of 0.1.0 gave pods the port of the Service. It did so even when that
     // port had changed, or when the membership on existing volumes had another one.
     const likely = new Set([CLIENT_PORT, ensemble.spec.service.client.port]);
     const otherClient = [...likely].filter((port) => port !== client);

@@ -245,7 +245,7 @@ export interface ObservedReport {
   readonly staged?: ReportedStaging | null | undefined;
   /** Only a leader reports it. */
   readonly dataRoom?: ReportedRoom | undefined;
-  /** Only for the status; no step depends on it. Absent for an earlier version. */
+  /** Only for the status; no step depends on it. Absent for 0.1.0. */
   readonly alerts?: readonly ReportedAlert[] | undefined;
 }
 

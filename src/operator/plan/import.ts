@@ -5,8 +5,8 @@
  * of the old servers. It takes a majority of both. The result is an ensemble like any other, and
  * the servers that have left may be stopped.
  *
- * The first version gave members their votes one by one. An import that it started is completed or
- * abandoned, whatever its state.
+ * The first build of 0.1.0 gave members their votes one by one. An import that it started is
+ * completed or abandoned, whatever its state.
  */
 import { planAdoption, planMarking } from "./adopt.ts";
 import { planChildren, planSizes } from "./children.ts";

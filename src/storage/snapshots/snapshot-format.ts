@@ -40,7 +40,7 @@ export interface SnapshotDigest {
   readonly digest: bigint;
 }
 
-/** The data after the nodes. A field is null if an older version did not write it. */
+/** The data after the nodes. A field is null if an older ZooKeeper did not write it. */
 export interface SnapshotTrailer {
   readonly digest: SnapshotDigest | null;
   readonly lastZxid: bigint | null;

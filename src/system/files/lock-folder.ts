@@ -4,7 +4,7 @@
  *
  * - `NAME.guard` is locked by the kernel while the holder runs, and stays when the holder ends.
  * - `NAME.claim …` files replace the guard in folders whose files cannot be locked.
- * - `NAME` names the holder, for people and for the first versions, which know only this file.
+ * - `NAME` names the holder, for people and for the first build of 0.1.0, which knows no other.
  *
  * A holder that was killed leaves nothing behind that keeps the next process out.
  */
@@ -134,14 +134,14 @@ function writeHolder(file: string): void {
 
 /**
  * Marks `file` as written under the lock of `guard`, by giving both the same modification time. The
- * first versions leave different times.
+ * first build of 0.1.0 leaves different times.
  */
 function setSameTime(file: string, guard: string): void {
   const now = new Date();
   try {
     for (const one of [file, guard]) utimesSync(one, now, now);
   } catch {
-    // The guard belongs to another user. The process id then decides, as for the first versions.
+    // The guard belongs to another user. The process id decides, as in the first build of 0.1.0.
   }
 }
 

@@ -117,7 +117,7 @@ export class ArchivedHistory<Store extends ArchiveStore = MemoryStore> {
   }
 }
 
-/** Gives the objects in a store the names and manifests of format 1. */
+/** Gives the objects in a store the names and manifests of format 1 (0.1.0). */
 export function toFormat1({ objects }: MemoryStore): void {
   for (const [name, content] of [...objects]) {
     if (name.includes("/log/") && name.includes("_")) {

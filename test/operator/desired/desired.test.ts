@@ -172,7 +172,7 @@ describe("buildNetworkPolicy()", () => {
     expect(fromOf("client")).toBeUndefined();
     const clients = [{ namespaceSelector: { matchLabels: { team: "a" } } }];
     const spec = { networkPolicy: { clients }, service: { client: { port: 2182 } } };
-    // The port that pods declare, and those that members of the first version may use.
+    // The port that pods declare, and those that members of the first build of 0.1.0 may use.
     for (const port of ["client", 2181, 2182]) {
       expect(fromOf(port, spec)).toEqual([...clients, OPERATOR, CONSOLE, ARCHIVERS]);
     }

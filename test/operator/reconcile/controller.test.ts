@@ -112,7 +112,8 @@ test.each([2181, 2190])(
   "a new port of the Service does not restart members that listen on %i",
   async (port) => {
     const world = await open();
-    // As on volumes of the first version, whose members listened on the port of their Service.
+    // As on volumes of the first build of 0.1.0, whose members listened on the port of their
+    // Service.
     world.members().clientPort = port;
     world.apply({ replicas: 3, service: { client: { port } } });
     world.startOperator();
@@ -158,7 +159,7 @@ test("pods of the first version get the autoscaler annotation only with their ne
   };
   const word = "cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes";
   expect(annotationsOf()).toHaveProperty([word], "tmp");
-  // The StatefulSet as the first version made it, with pods of that revision.
+  // The StatefulSet as the first build of 0.1.0 made it, with pods of that revision.
   const set = world.server.get("statefulsets", "zk")!;
   const spec = structuredClone(set["spec"]) as {
     template: { metadata: { annotations: Record<string, string> } };

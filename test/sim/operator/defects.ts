@@ -25,8 +25,8 @@ const GIVEN_UP = "a serving quorum is never given up for something that can stil
 const ONCE = "an ensemble is formed once";
 
 /**
- * Options for an import that the first version began. Only in such an import does the quorum of the
- * old servers depend on members.
+ * Options for an import that the first build of 0.1.0 began. Only in such an import does the quorum
+ * of the old servers depend on members.
  */
 const ofFirstVersion = { oldServers: 3, firstVersionTicks: Infinity, isGivenUpLast: true } as const;
 

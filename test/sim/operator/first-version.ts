@@ -1,11 +1,11 @@
 /**
- * The import as the first version did it, because later versions must complete what it began. Each
- * member got its vote as soon as it had all data. Then the old servers left one by one.
+ * The import as the first build of 0.1.0 did it, because later versions must complete what it
+ * began. Each member got its vote as soon as it had all data. Then the old servers left one by one.
  */
 import { canLeave, viewEnsemble } from "../../../src/operator/plan/ensemble-view.ts";
 import type { Action, Planner } from "./planner.ts";
 
-/** Returns a planner that acts as the first version while `isFirst` returns true. */
+/** Returns a planner that acts as the first build of 0.1.0 while `isFirst` returns true. */
 export function asFirstVersion(planner: Planner, isFirst: () => boolean): Planner {
   return (wanted, observed) => {
     const step = planner(wanted, observed);

@@ -37,7 +37,7 @@ export interface SimOptions {
   readonly oldServers: number;
   /** Whether one of the old servers may die permanently. */
   readonly canLoseOldServer: boolean;
-  /** The tick until which the first version of the operator runs the import. */
+  /** The tick until which the first build of 0.1.0 runs the import. */
   readonly firstVersionTicks: number;
   /** Whether the import is given up after the troubles. */
   readonly isGivenUpLast: boolean;

@@ -96,7 +96,7 @@ class Simulation {
     const rules = new Rules(this.#kube, this.#ensemble, {
       old: this.#old.sids,
       silent: this.#troubles.silent,
-      // The last request of the first version may still be on its way.
+      // The last request of the first build of 0.1.0 may still be on its way.
       isFirstVersion: () => this.#tick <= firstVersionTicks + 1,
     });
     this.#nodeRules = rules.nodes;
@@ -192,8 +192,8 @@ class Simulation {
   }
 
   /**
-   * Whether the namespace can be deleted. This excludes imports by the first version: it gave
-   * members their votes one by one, so these votes would be lost.
+   * Whether the namespace can be deleted. This excludes imports by the first build of 0.1.0: it
+   * gave members their votes one by one, so these votes would be lost.
    */
   #canLoseNamespace(): boolean {
     const { losesNamespaceLast, firstVersionTicks } = this.#options;

@@ -131,7 +131,7 @@ export function buildChildren(owner: Owner, decisions: ChildDecisions): Manifest
 }
 
 /**
- * Returns the parts of a StatefulSet's template that earlier versions lacked. Pods are not replaced
+ * Returns the parts of a StatefulSet's template that 0.1.0 lacked. Pods are not replaced
  * just for them: they are added together with the next image, or when they are needed.
  */
 function laterParts(

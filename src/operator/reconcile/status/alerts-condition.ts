@@ -10,7 +10,7 @@ import type { Observation } from "../observe/observe.ts";
 
 type Healthy = ConditionFact<"Healthy">;
 
-/** Returns null as long as nothing was ever known, as with members of an earlier version. */
+/** Returns null as long as nothing was ever known, as with members of 0.1.0. */
 export function describeAlerts({
   ensemble,
   observed: { members },

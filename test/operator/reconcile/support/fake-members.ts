@@ -44,7 +44,10 @@ const ELSEWHERE = "elsewhere";
 
 export class FakeMembers implements MemberAccess {
   committed: Membership | null = null;
-  /** Whether the leader's pod is ready. In the first version it is not with `leaderServes: no`. */
+  /**
+   * Whether the leader's pod is ready. In the first build of 0.1.0 it is not with
+   * `leaderServes: no`.
+   */
   leaderServes = true;
   /** The port on which members listen for clients, as recorded on their volumes. */
   clientPort = 2181;
