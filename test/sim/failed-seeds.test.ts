@@ -8,6 +8,8 @@
 import { beforeAll, describe, expect, test } from "vitest";
 import { runSimulation as runArchives } from "./archives/simulation.ts";
 import { runSimulation as runOperator } from "./operator/simulation.ts";
+import { newVoterAhead } from "./servers/mutations/circumstances.ts";
+import type { SimOptions } from "./servers/options.ts";
 import { runSeeds } from "./servers/run-seeds.ts";
 import type { RunResult } from "./servers/simulation.ts";
 import { runSimulation as runCore } from "./simulation.ts";
@@ -32,6 +34,15 @@ const SERVERS: readonly Row[] = [
   [5011, "a learner got a log with a hole at the end of an epoch"],
   [6123, "a learner got a log with a hole at the end of an epoch"],
   [1_798_437_109, "a new voter without a quorum was elected again and again"],
+];
+
+const slowTurns = { ...newVoterAhead, turnMaxMs: 30 };
+
+/** Seeds of whole servers that failed with other options than their own. */
+const AIMED: readonly (readonly [...Row, override: Partial<SimOptions>])[] = [
+  [9, "a server crashed when one turn introduced and elected a leader", slowTurns],
+  [38, "a server crashed when one turn introduced and elected a leader", slowTurns],
+  [40, "a server crashed when one turn introduced and elected a leader", newVoterAhead],
 ];
 
 const CORE: readonly Row[] = [
@@ -76,6 +87,13 @@ describe("npm run sim --", () => {
     const result = results.find((one) => one.seed === seed);
     expect(result).toBeDefined();
     expect(result?.failure).toBeUndefined();
+  });
+});
+
+describe("whole servers under aimed faults", () => {
+  test.for(AIMED)("seed %i (%s)", async ([seed, , override]) => {
+    const results = await runSeeds({ seeds: [seed], override });
+    expect(results.map(({ failure }) => failure)).toEqual([undefined]);
   });
 });
 

@@ -222,7 +222,7 @@ export class Replica {
     // snapshot, and clients do not hear of them.
     if (!this.peer.isServing) this.#snapshots.cancel();
     this.#deliverAll(ready);
-    for (const dial of ready.dials) this.#dial(dial);
+    for (const dial of ready.dials) this.#dial(dial, ready);
     for (const lookup of ready.lookups) void this.#lookUp(lookup);
     for (const send of ready.sends) this.#send(send);
     for (const link of ready.closes) this.links.close(link);
@@ -290,8 +290,11 @@ export class Replica {
     this.#snapshots.applied(this.tree, end - start);
   }
 
-  #dial({ link, sid, to }: Dial): void {
-    const { peerEndpoints, observerMasterPort } = this.#options;
+  #dial({ link, sid, to }: Dial, { events }: Ready): void {
+    const { peerEndpoints, observerMasterPort, configChanged } = this.#options;
+    // The votes of one turn can both introduce a server and elect it, and events are handled last.
+    const next = peerEndpoints.has(sid) ? undefined : events.findLast((it) => it.kind === "config");
+    if (next !== undefined) configChanged(next.active, next.lastSeen, next.heard);
     const endpoint = peerEndpoints.get(sid);
     assert(endpoint !== undefined, "a leader or voter is a known server");
     const { host, port } = endpoint;
