@@ -39,6 +39,7 @@ const BACKUP = "names stores archive moments search restore archiver upkeep jobs
 const OWN_ENTRIES = [
   "admin/actions/index",
   "auth/kerberos/index",
+  "client/walk-subtree",
   "config/keys/index",
   "console/(kubernetes/index|read-page)",
   "container/(image|image-variables)",

@@ -29,6 +29,7 @@ export { addressMatches, isAddressRange } from "./ip-address.ts";
 export { isRecord, parseRecord, type DeepReadonly } from "./json.ts";
 export { findJsonExcess, findYamlExcess, formatLimit } from "./limits.ts";
 export { nullLogger, type LogFields, type Logger } from "./logger.ts";
+export { isMajority } from "./majority.ts";
 export { toDocsCommand } from "./docs-command.ts";
 export { nearestName } from "./nearest-name.ts";
 export { parseDuration, parseTime } from "./parse-time.ts";

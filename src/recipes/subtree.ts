@@ -3,10 +3,10 @@
  * meanwhile, so the nodes that a scan finds may never have existed all at the same time.
  */
 import { ZkError, type EnsembleClient } from "../client/index.ts";
+import { walkSubtree } from "../client/walk-subtree.ts";
 import { joinPath, type Stat } from "../wire/index.ts";
+import { orNull } from "./retry.ts";
 
-/** Nodes whose requests are sent together. */
-const NODES_AT_ONCE = 250;
 /** The most path bytes in a batch, well below the size of a request that servers accept. */
 const BATCH_BYTES_MAX = 512 * 1024;
 
@@ -39,12 +39,13 @@ export async function* scanSubtree(
   client: EnsembleClient,
   { root, action, depthMax = Infinity, visit, choose, onDenied }: SubtreeScan,
 ): AsyncGenerator<number, void, undefined> {
-  const read = async (path: string, depth: number): Promise<string[]> => {
+  const read = async ({ path, depth }: Omit<ScannedNode, "stat">) => {
     try {
       const { children, stat } = await client.getChildren(path);
       await visit?.({ path, depth, stat });
       const chosen = choose === undefined ? children : await choose(path, children);
-      return depth < depthMax ? chosen.map((name) => joinPath(path, name)) : [];
+      if (depth >= depthMax) return [];
+      return chosen.map((name) => ({ path: joinPath(path, name), depth: depth + 1 }));
     } catch (error) {
       if (!(error instanceof ZkError)) throw error;
       if (error.code === "noNode") {
@@ -56,17 +57,7 @@ export async function* scanSubtree(
       return [];
     }
   };
-  let done = 0;
-  for (let [level, depth] = [[root], 0]; level.length > 0; depth++) {
-    const below: string[][] = [];
-    for (let at = 0; at < level.length; at += NODES_AT_ONCE) {
-      const batch = level.slice(at, at + NODES_AT_ONCE);
-      below.push(...(await Promise.all(batch.map((path) => read(path, depth)))));
-      done += batch.length;
-      yield done;
-    }
-    level = below.flat();
-  }
+  for await (const { done } of walkSubtree([{ path: root, depth: 0 }], read)) yield done;
 }
 
 /**
@@ -107,17 +98,8 @@ async function deleteBatch(client: EnsembleClient, paths: readonly string[]): Pr
   } catch (error) {
     const failure = ZkError.from(error);
     // Another client has deleted one of the nodes.
-    if (failure.code === "noNode") await deleteSingly(client, paths);
+    if (failure.code === "noNode")
+      for (const path of paths) await orNull(client.delete(path), "noNode");
     else throw ZkError.withCode(failure.code, "delete", { path: failure.path, cause: error });
-  }
-}
-
-async function deleteSingly(client: EnsembleClient, paths: readonly string[]): Promise<void> {
-  for (const path of paths) {
-    try {
-      await client.delete(path);
-    } catch (error) {
-      if (!(error instanceof ZkError) || error.code !== "noNode") throw error;
-    }
   }
 }

@@ -4,7 +4,7 @@
  * the node since.
  */
 import { CHILD_COUNTER_MAX } from "../tree/index.ts";
-import type { Acl } from "../wire/index.ts";
+import { isSameAcl, type Acl } from "../wire/index.ts";
 import type { LiveNode } from "./read-subtree.ts";
 import { SubtreeError } from "./subtree-error.ts";
 import { pathAt, parentPlace, type SubtreeNode } from "./subtree-format.ts";
@@ -83,7 +83,7 @@ export function planImport(
       changes.push({ type: "setData", path, node, version: old.version });
       changed.add(path);
     }
-    if (isCompared && !isSameAcl(old.acl, node.acl)) {
+    if (isCompared && !isSameAcl(old.acl, node.acl, { ordered: true })) {
       acls.push({ type: "setAcl", path, node, aversion: old.aversion });
       changed.add(path);
     }
@@ -169,16 +169,6 @@ function planDeletes(extra: readonly LiveNode[], root: string): ImportStep[] {
 
 function isSameData(left: Buffer | null, right: Buffer | null): boolean {
   return left === null || right === null ? left === right : left.equals(right);
-}
-
-function isSameAcl(left: readonly Acl[], right: readonly Acl[]): boolean {
-  return (
-    left.length === right.length &&
-    left.every(({ perms, id }, index) => {
-      const other = right[index];
-      return perms === other?.perms && id.scheme === other.id.scheme && id.id === other.id.id;
-    })
-  );
 }
 
 function occupied(path: string): SubtreeError {

@@ -7,6 +7,7 @@
  * A client cannot see whether a node is a container or has a time to live.
  */
 import { ZkError, type EnsembleClient } from "../client/index.ts";
+import { walkSubtree } from "../client/walk-subtree.ts";
 import { counterOf } from "../tree/index.ts";
 import { joinPath, isZooKeeperPath, type Acl, type Stat } from "../wire/index.ts";
 import { SubtreeError } from "./subtree-error.ts";
@@ -85,22 +86,14 @@ class SubtreeReader {
 
   /** Reads the data of these nodes, and of everything below them that is not known yet. */
   async read(places: readonly string[]): Promise<void> {
-    const queue = [...places];
-    for (let at = 0; at < queue.length;) {
-      const batch = queue.slice(at, at + NODES_AT_ONCE);
-      at += batch.length;
-      const answers = await Promise.all(batch.map((place) => this.#readData(place)));
-      for (const [index, found] of answers.entries()) {
-        const place = batch[index]!;
-        if (found === null) this.#found.delete(place);
-        else this.#found.set(place, found);
-        for (const name of found?.children ?? []) {
-          const child = joinPath(place === "" ? "/" : place, name);
-          if (!this.#isOwn(child) && !this.#found.has(child)) queue.push(child);
-        }
-      }
-      this.#onProgress(at, queue.length);
-    }
+    const visit = async (place: string): Promise<string[]> => {
+      const found = await this.#readData(place);
+      if (found === null) this.#found.delete(place);
+      else this.#found.set(place, found);
+      const children = found?.children.map((name) => `${place}/${name}`) ?? [];
+      return children.filter((child) => !this.#isOwn(child) && !this.#found.has(child));
+    };
+    for await (const { done, known } of walkSubtree(places, visit)) this.#onProgress(done, known);
   }
 
   /** Reads the ACLs. Returns the nodes that are no longer as they were read. */

@@ -103,6 +103,8 @@ export {
   payloadEnd,
 } from "./log-record.ts";
 export {
+  isSameAcl,
+  isSameId,
   openAcl,
   readAcl,
   readReplyHeader,

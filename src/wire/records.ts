@@ -21,6 +21,22 @@ export interface Acl {
 /** The ACL that lets everybody do everything. */
 export const openAcl: readonly Acl[] = [{ perms: 31, id: { scheme: "world", id: "anyone" } }];
 
+export function isSameId(left: Id, right: Id): boolean {
+  return left.scheme === right.scheme && left.id === right.id;
+}
+
+/** The order of entries does not change access. But `getAcl` shows it, so exact copies keep it. */
+export function isSameAcl(
+  left: readonly Acl[],
+  right: readonly Acl[],
+  { ordered = false } = {},
+): boolean {
+  const isSame = (a: Acl, b: Acl): boolean => a.perms === b.perms && isSameId(a.id, b.id);
+  if (ordered) return left.length === right.length && left.every((a, i) => isSame(a, right[i]!));
+  const isIn = (acl: readonly Acl[]) => (a: Acl) => acl.some((b) => isSame(a, b));
+  return left.every(isIn(right)) && right.every(isIn(left));
+}
+
 /** A node's stat as clients see it (68 bytes on the wire). Times are ms since 1970. */
 export interface Stat {
   readonly czxid: bigint;

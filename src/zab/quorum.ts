@@ -4,7 +4,7 @@
  * During a reconfiguration there are two electorates: the bits stand for the voters of both, and
  * every decision needs a quorum of each.
  */
-import { assert } from "../base/index.ts";
+import { assert, isMajority } from "../base/index.ts";
 import type { QuorumConfig } from "../wire/index.ts";
 
 /**
@@ -24,7 +24,7 @@ export interface QuorumRule {
 
 /** More than half of the voters. */
 export const majorityRule: QuorumRule = {
-  isQuorum: (mask, voterCount) => bitCount(mask) * 2 > voterCount,
+  isQuorum: (mask, voterCount) => isMajority(bitCount(mask), voterCount),
 };
 
 /** The most voters that a mask can hold. */
@@ -138,9 +138,9 @@ function hierarchicalRule(
         for (const member of group.members) {
           if ((mask & member.bit) !== 0) weight += member.weight;
         }
-        if (weight * 2 > group.weight) won += 1;
+        if (isMajority(weight, group.weight)) won += 1;
       }
-      return won * 2 > counted.length;
+      return isMajority(won, counted.length);
     },
   };
 }

@@ -3,7 +3,7 @@
  * until the member serves again. The request is an annotation of the member's claim, so it ends
  * with that claim.
  */
-import { EnsembleError } from "../../base/index.ts";
+import { EnsembleError, isMajority } from "../../base/index.ts";
 import { CLAIM, type ClusterFlags } from "../../kube/index.ts";
 import { MOVE, type Condition } from "../../operator/index.ts";
 import {
@@ -73,7 +73,7 @@ function findObstacle(target: ClusterEnsemble, { id }: MemberPod): string | null
   const { replicas = 0, firstId = 1, members = [] } = status;
   const others = members.filter((one) => one.id !== id && one.id < firstId + replicas);
   const serving = others.filter(({ ready }) => ready === true).length;
-  if (serving * 2 > replicas) return null;
+  if (isMajority(serving, replicas)) return null;
   return `its volume is needed, because only ${serving} of ${replicas} voters serve without it`;
 }
 

@@ -3,7 +3,10 @@
  * then everything below the first child, and so on. The children of a node are read after the visit
  * to the node, so the visited nodes may never have existed all at the same time.
  */
-import { ZkError, type EnsembleClient, type ReadOptions } from "../../client/index.ts";
+import type { EnsembleClient, ReadOptions } from "../../client/index.ts";
+import { walkSubtree } from "../../client/walk-subtree.ts";
+import { orNull } from "../../recipes/index.ts";
+import { joinPath } from "../../wire/index.ts";
 
 /**
  * Yields the paths of the subtree at `path`: parents before their children, siblings in order of
@@ -19,33 +22,10 @@ export async function* walkTree(
 ): AsyncGenerator<string, void, undefined> {
   await client.getData(path, options);
   yield path;
-  yield* walkBelow(client, path, options);
-}
-
-async function* walkBelow(
-  client: EnsembleClient,
-  parent: string,
-  options: ReadOptions,
-): AsyncGenerator<string, void, undefined> {
-  const paths = (await childPaths(client, parent, options)).sort();
-  yield* paths;
-  for (const path of paths) yield* walkBelow(client, path, options);
-}
-
-/**
- * Returns the paths of a node's children in the server's order; none when the node was deleted
- * meanwhile.
- */
-async function childPaths(
-  client: EnsembleClient,
-  parent: string,
-  options: ReadOptions,
-): Promise<string[]> {
-  try {
-    const { children } = await client.getChildren(parent, options);
-    return children.map((name) => (parent === "/" ? `/${name}` : `${parent}/${name}`));
-  } catch (error) {
-    if (error instanceof ZkError && error.code === "noNode") return [];
-    throw error;
-  }
+  const list = async (parent: string): Promise<string[]> => {
+    const listed = await orNull(client.getChildren(parent, options), "noNode");
+    return listed?.children.map((name) => joinPath(parent, name)).sort() ?? [];
+  };
+  const walk = walkSubtree([path], list, { order: "depthFirst", batchMax: 1 });
+  for await (const { found } of walk) yield* found;
 }

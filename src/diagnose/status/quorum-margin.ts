@@ -1,4 +1,5 @@
 /** Computes how near an ensemble is to losing its quorum, also with groups and weights. */
+import { isMajority } from "../../base/index.ts";
 import type { QuorumConfig } from "../../wire/index.ts";
 
 /** A voter, and whether it counts for a quorum now. */
@@ -23,16 +24,16 @@ export function failuresToStop(votes: readonly Vote[], config: QuorumConfig | nu
     .filter((group) => group.some((vote) => weightOf(vote) > 0))
     .map((group) => failuresToLose(group, weightOf))
     .sort((left, right) => left - right);
-  return sum(costs.slice(0, Math.ceil(costs.length / 2)));
+  return sum(costs.filter((_, lost) => isMajority(costs.length - lost, costs.length)));
 }
 
 /** Returns the fewest failures after which a group has at most half of its weight. */
 function failuresToLose(group: readonly Vote[], weightOf: (vote: Vote) => number): number {
-  const half = sum(group.map(weightOf)) / 2;
+  const total = sum(group.map(weightOf));
   const up = group.filter(({ isUp }) => isUp).map(weightOf);
   up.sort((left, right) => right - left);
   let failures = 0;
-  while (sum(up.slice(failures)) > half) failures += 1;
+  while (isMajority(sum(up.slice(failures)), total)) failures += 1;
   return failures;
 }
 

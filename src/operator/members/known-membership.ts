@@ -2,6 +2,7 @@
  * Remembers the membership that was read last, until the reports show that something has happened
  * since. This saves a session in each observation. Before any action the membership is read again.
  */
+import { isMajority } from "../../base/index.ts";
 import type { EnsembleObserved, Membership, ObservedReport } from "../plan/ensemble-observed.ts";
 
 export class KnownMembership {
@@ -25,7 +26,8 @@ export class KnownMembership {
       const isSame = report?.epoch === epoch && report.configVersion === membership.version;
       return isSame && report.isSynced;
     });
-    const isQuorum = agreeing.length * 2 > membership.voters.length && agreeing.includes(leader);
+    const isQuorum =
+      isMajority(agreeing.length, membership.voters.length) && agreeing.includes(leader);
     return isQuorum ? membership : null;
   }
 

@@ -3,6 +3,7 @@
  * answer. Messages contain no times and no figures that change by themselves, so that a status
  * changes only if its meaning does.
  */
+import { isMajority } from "../../base/index.ts";
 import type { ConditionFact, ConditionType, ReasonOf } from "../api/conditions.ts";
 import { planCertificates } from "./certificates.ts";
 import type { EnsembleStep } from "./ensemble-action.ts";
@@ -219,7 +220,7 @@ function describeQuorum(view: EnsembleView): ConditionFact<"QuorumAvailable"> {
   const voters =
     committed?.voters ?? sidsOf({ ...recorded.sizes, observers: 0 }, recorded.firstSid);
   const running = members.filter(({ sid, pod }) => voters.includes(sid) && pod?.isReady === true);
-  if (running.length * 2 > voters.length) {
+  if (isMajority(running.length, voters.length)) {
     return { reason: "NoLeader", message: "Enough voters run, but none of them leads" };
   }
   return { reason: "TooFewVoters", message: "Fewer voters than a majority serve" };

@@ -3,6 +3,7 @@
  * is a member. A voter is healthy if the quorum can count on it. That takes more than a ready pod:
  * the voter must have all data, be in the leader's epoch, and lag little behind.
  */
+import { isMajority } from "../../base/index.ts";
 import type { EnsembleWanted } from "./ensemble-wanted.ts";
 import type {
   Component,
@@ -101,14 +102,17 @@ export function awaitedVoters(view: EnsembleView): number[] {
 export function canLeave(view: EnsembleView, sid: number): boolean {
   const staying = (view.observed.committed?.voters ?? []).filter((voter) => voter !== sid);
   const unhealthy = unhealthyVoters(view).filter((voter) => voter !== sid);
-  return unhealthy.length * 2 < staying.length;
+  return isMajority(staying.length - unhealthy.length, staying.length);
 }
 
 /** Whether a leader and a majority of the voters serve. */
 export function hasQuorum(view: EnsembleView): boolean {
   const { committed } = view.observed;
   if (committed === null || view.leader === null) return false;
-  return unhealthyVoters(view).length * 2 < committed.voters.length;
+  return isMajority(
+    committed.voters.length - unhealthyVoters(view).length,
+    committed.voters.length,
+  );
 }
 
 /** Whether a majority of the voters serves even without this member. */
@@ -117,7 +121,7 @@ export function hasQuorumWithout(view: EnsembleView, sid: number): boolean {
   if (committed === null) return false;
   const { voters } = committed;
   const missing = new Set([...unhealthyVoters(view), ...voters.filter((voter) => voter === sid)]);
-  return missing.size * 2 < voters.length;
+  return isMajority(voters.length - missing.size, voters.length);
 }
 
 /**

@@ -1,4 +1,5 @@
 /** Describes what fails together: lost nodes, and nodes or zones that the quorum depends on. */
+import { isMajority } from "../../base/index.ts";
 import type { ConditionFact } from "../api/conditions.ts";
 import type { ObservedMember } from "./ensemble-observed.ts";
 import { memberOf, nameMembers, sidsOf, type EnsembleView } from "./ensemble-view.ts";
@@ -80,7 +81,7 @@ function findCrowd(
 ): string | null {
   const placeOf = ({ node }: ObservedMember) => (kind === "node" ? node?.name : node?.zone) ?? null;
   for (const [place, members] of Map.groupBy(voters, placeOf)) {
-    if (place === null || members.length * 2 < voters.length) continue;
+    if (place === null || isMajority(voters.length - members.length, voters.length)) continue;
     return `The loss of ${kind} ${place} stops the service: it has ${namesOf(view, members)}`;
   }
   return null;

@@ -9,6 +9,7 @@
  * and is the only voter. Every other volume starts empty, whenever it comes back, and its member
  * joins as a new one.
  */
+import { isMajority } from "../../base/index.ts";
 import type { ReasonOf } from "../api/conditions.ts";
 import { formatHex } from "../../wire/index.ts";
 import { planMarking } from "./adopt.ts";
@@ -91,7 +92,8 @@ function describeSwitch(observed: EnsembleView["observed"], voters: readonly num
     const { ensembleUid, diskProblem } = memberOf(observed, sid).report ?? {};
     return ensembleUid === observed.recorded.ensembleUid && diskProblem === "incomplete";
   });
-  if (empty.length * 2 < voters.length) return "The members switch to the data of the archive";
+  if (isMajority(voters.length - empty.length, voters.length))
+    return "The members switch to the data of the archive";
   return `${nameIds(empty)} lost or lacked the data of the archive: create another EnsembleRestore`;
 }
 
@@ -187,7 +189,7 @@ function findOthers(
   for (const { report } of newest) {
     const voters = report?.voters ?? sids;
     const left = able.map(({ sid }) => sid).filter((sid) => voters.includes(sid));
-    if (left.length * 2 <= voters.length) continue;
+    if (!isMajority(left.length, voters.length)) continue;
     const message = `Of voters ${voters.join(", ")}, ${left.join(", ")} can still form a quorum`;
     return { reason: "QuorumMayReturn", message };
   }

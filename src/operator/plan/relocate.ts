@@ -6,6 +6,7 @@
  * A node that is lost may only be cut off, and run the old pod with the old volume. So the order
  * is: fence the pod, delete the claims, and only then remove the pod without its node's word.
  */
+import { isMajority } from "../../base/index.ts";
 import type { EnsembleStep } from "./ensemble-action.ts";
 import type {
   ObservedClaim,
@@ -134,7 +135,7 @@ function isDataElsewhere(view: EnsembleView, sid: number): boolean {
   const keeping = voters
     .map((voter) => memberOf(view.observed, voter))
     .filter((one) => one.sid !== sid && isHealthy(view, one) && !isVolumeLeaving(one));
-  return keeping.length * 2 > voters.length;
+  return isMajority(keeping.length, voters.length);
 }
 
 function isToMove({ claims }: ObservedMember): boolean {

@@ -7,6 +7,7 @@
  * itself. Where members cannot stage, the steps are those of a recovery: all members stop, and the
  * first one gets the data when it starts.
  */
+import { isMajority } from "../../base/index.ts";
 import { formatHex, zxidEpoch } from "../../wire/index.ts";
 import type { EnsembleStep } from "./ensemble-action.ts";
 import type { ObservedMember, Recorded, RecordedRecovery } from "./ensemble-observed.ts";
@@ -95,7 +96,8 @@ function recordedVoters({ sizes, firstSid }: Recorded): number[] {
 function canStage(view: EnsembleView, voters: readonly ObservedMember[]): boolean {
   const { committed, isDownForLong = false } = view.observed;
   const isAble = ({ report }: ObservedMember): boolean => report?.staged !== undefined;
-  if (committed === null && isDownForLong) return voters.filter(isAble).length * 2 > voters.length;
+  if (committed === null && isDownForLong)
+    return isMajority(voters.filter(isAble).length, voters.length);
   const isUnable = (member: ObservedMember): boolean =>
     isCaughtUp(view, member) && !isAble(member) && member.pod?.isCurrent === true;
   return !(view.observed.children.isCurrent && voters.some(isUnable));
@@ -107,7 +109,7 @@ function canStage(view: EnsembleView, voters: readonly ObservedMember[]): boolea
  */
 function awaitedVoters(view: EnsembleView, voters: readonly ObservedMember[]): ObservedMember[] {
   const lacking = voters.filter((member) => !hasStaged(view, member));
-  if (lacking.length * 2 >= voters.length) return lacking;
+  if (!isMajority(voters.length - lacking.length, voters.length)) return lacking;
   return lacking.filter((member) => isHealthy(view, member));
 }
 

@@ -5,12 +5,13 @@
  */
 import { ZkError, hasCode } from "../../client/index.ts";
 import { ReadBacklog } from "../../recipes/index.ts";
+import { isSameAcl } from "../../wire/index.ts";
 import { pathAt, parentPlace } from "../subtree-format.ts";
 import { Interruption, MirrorError } from "./mirror-error.ts";
 import type { MirrorOptions } from "./mirror-options.ts";
 import type { MirrorStatus } from "./mirror-status.ts";
 import type { PairReader } from "./pair-reader.ts";
-import { isSameAcl, planStep, type Pair, type Plan, type Step } from "./plan-step.ts";
+import { planStep, type Pair, type Plan, type Step } from "./plan-step.ts";
 import type { Problem } from "./state-format.ts";
 import type { TargetWriter } from "./target-writer.ts";
 

@@ -1,5 +1,5 @@
 /** Compares a node with its copy and decides on the next step. It does no I/O. */
-import { Perms, type Acl, type Id, type Stat } from "../../wire/index.ts";
+import { Perms, isSameAcl, isSameId, type Acl, type Id, type Stat } from "../../wire/index.ts";
 import type { ConflictPolicy } from "./mirror-options.ts";
 import type { Receipt } from "./state-format.ts";
 import type { Found } from "./stored-state.ts";
@@ -55,13 +55,6 @@ export function planStep({ original, copy, receipt }: Pair, policy: ConflictPoli
   return "step" in plan ? { step, conflict } : {};
 }
 
-/** Whether two ACLs have the same entries, in any order. */
-export function isSameAcl(left: readonly Acl[], right: readonly Acl[]): boolean {
-  const isIn = (acl: readonly Acl[], entry: Acl): boolean =>
-    acl.some(({ perms, id }) => perms === entry.perms && isSameId(id, entry.id));
-  return left.every((entry) => isIn(right, entry)) && right.every((entry) => isIn(left, entry));
-}
-
 function proves({ value, stat }: Found<Receipt>, copy: Stat): boolean {
   const mzxid = value.mzxid ?? String(stat.mzxid);
   // Versions have 32 bits, and wrap around.
@@ -94,8 +87,4 @@ function reveals({ perms }: Acl): boolean {
 
 function maySee(acl: readonly Acl[], who: Id): boolean {
   return acl.filter(reveals).some(({ id }) => id.scheme === "world" || isSameId(id, who));
-}
-
-function isSameId(left: Id, right: Id): boolean {
-  return left.scheme === right.scheme && left.id === right.id;
 }

@@ -2,7 +2,7 @@
 import { mkdirSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { ServerReport } from "../../admin/index.ts";
-import { assertDefined } from "../../base/index.ts";
+import { assertDefined, isMajority } from "../../base/index.ts";
 import { PRIVATE_FOLDER_MODE } from "../../system/files/index.ts";
 import { choosePorts, LOCAL_HOST, PortClaims, type MemberPorts } from "../../system/ports/index.ts";
 import type { Plan, SupervisorCalls } from "../calls.ts";
@@ -131,7 +131,7 @@ export class Supervisor implements SupervisorCalls {
   }
 
   #hasMajority(): boolean {
-    return this.#servers.filter(({ isRunning }) => isRunning).length > this.#servers.length / 2;
+    return isMajority(this.#servers.filter((one) => one.isRunning).length, this.#servers.length);
   }
 
   #server(id: number): SupervisedServer {

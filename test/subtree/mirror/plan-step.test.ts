@@ -1,7 +1,7 @@
 /** The steps by which a copy gets other data and another ACL. */
 import { expect, test } from "vitest";
-import { isSameAcl, planStep, type SeenNode } from "../../../src/subtree/mirror/plan-step.ts";
-import { Perms, type Acl, type Stat } from "../../../src/wire/index.ts";
+import { planStep, type SeenNode } from "../../../src/subtree/mirror/plan-step.ts";
+import { Perms, isSameAcl, type Acl, type Stat } from "../../../src/wire/index.ts";
 import { fc } from "../../support/seeded-fast-check.ts";
 
 const users = ["ann", "bob", "anyone"];

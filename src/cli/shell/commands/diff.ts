@@ -6,9 +6,9 @@ import { isUtf8 } from "node:buffer";
 import { isDeepStrictEqual } from "node:util";
 import { formatBytes } from "../../../base/index.ts";
 import type { EnsembleClient } from "../../../client/index.ts";
-import { isZooKeeperPath } from "../../../wire/index.ts";
+import { isSameAcl, isZooKeeperPath, type Acl } from "../../../wire/index.ts";
 import { ExitCode } from "../../exit-code.ts";
-import { describeAcl, type AclEntry } from "../acl-text.ts";
+import { describeAcl } from "../acl-text.ts";
 import { toFlag, withTarget } from "../other-servers.ts";
 import { comparePaths, scanTree } from "../scan-tree.ts";
 import { wordAt, wrongUse, type ShellCommand } from "../shell-command.ts";
@@ -16,11 +16,12 @@ import type { Line, ShellContext } from "../shell-context.ts";
 
 /** The most lines that the text shows of one node's data on each side. */
 const LINES_MAX = 10;
+const EXACT = { ordered: true };
 
 interface Side {
   readonly path: string;
   readonly data: Buffer | null;
-  readonly acl: readonly AclEntry[];
+  readonly acl: readonly Acl[];
 }
 
 /** A node that is not the same in both subtrees. A side that lacks it is null. */
@@ -47,9 +48,14 @@ export const diff: ShellCommand = {
         source: left.get(place) ?? null,
         target: right.get(place) ?? null,
       }))
-      .filter((pair) => !isDeepStrictEqual(contentOf(pair.source), contentOf(pair.target)))
+      .filter(differs)
       .sort((one, other) => comparePaths(one.place, other.place));
-    show({ source, target, differences }, () => differences.flatMap(formatDifference));
+    const described = differences.map((pair) => ({
+      ...pair,
+      source: describeSide(pair.source),
+      target: describeSide(pair.target),
+    }));
+    show({ source, target, differences: described }, () => differences.flatMap(formatDifference));
     if (differences.length > 0) context.setExitCode(ExitCode.refused);
   },
 };
@@ -65,13 +71,18 @@ async function readSide(
     if (root === "/" && client.chroot === "" && isZooKeeperPath(path)) return;
     const [{ data }, { acl }] = await Promise.all([client.getData(path), client.getAcl(path)]);
     const place = path === root ? "" : path.slice(root === "/" ? 0 : root.length);
-    nodes.set(place, { path, data, acl: describeAcl(acl) });
+    nodes.set(place, { path, data, acl });
   });
   return nodes;
 }
 
-function contentOf(side: Side | null): unknown {
-  return side && [side.data, side.acl];
+function describeSide(side: Side | null) {
+  return side && { ...side, acl: describeAcl(side.acl) };
+}
+
+function differs({ source, target }: Difference): boolean {
+  if (source === null || target === null) return true;
+  return !isDeepStrictEqual(source.data, target.data) || !isSameAcl(source.acl, target.acl, EXACT);
 }
 
 function formatDifference({ source, target }: Difference): Line[] {
@@ -80,10 +91,10 @@ function formatDifference({ source, target }: Difference): Line[] {
   const [old, fresh] = isDeepStrictEqual(source.data, target.data)
     ? [[], []]
     : withoutCommonEnds(linesOf(source.data), linesOf(target.data));
-  const aclOf = ({ acl }: Side): string[] =>
-    isDeepStrictEqual(source.acl, target.acl)
-      ? []
-      : [`(ACL ${acl.map(({ scheme, id, perms }) => `${scheme}:${id}:${perms}`).join(",")})`];
+  const aclOf = ({ acl }: Side): string[] => {
+    const entries = describeAcl(acl).map(({ scheme, id, perms }) => `${scheme}:${id}:${perms}`);
+    return isSameAcl(source.acl, target.acl, EXACT) ? [] : [`(ACL ${entries.join(",")})`];
+  };
   return [
     ["warning", `~ ${source.path}`],
     ...[...shorten(old), ...aclOf(source)].map((line): Line => ["bad", `    < ${line}`]),

@@ -5,6 +5,7 @@
  */
 import { formatCount } from "../../../base/index.ts";
 import { ZkError, type EnsembleClient } from "../../../client/index.ts";
+import { walkSubtree } from "../../../client/walk-subtree.ts";
 import { counterOf, isBusyCounter, rankParents, type BusyParent } from "../../../tree/index.ts";
 import { joinPath } from "../../../wire/index.ts";
 import { UnavailableFact, type LargeNode, type TreeFacts } from "../facts.ts";
@@ -21,11 +22,6 @@ const CHILDREN_MAX = 200_000;
 const NAME_BYTES_MIN = 7;
 const LARGEST_COUNT = 10;
 
-interface Parent {
-  readonly path: string;
-  readonly names: string[];
-}
-
 /** @throws ZkError if the session is lost. */
 export async function walkTree(
   client: EnsembleClient,
@@ -34,15 +30,15 @@ export async function walkTree(
   const endMs = clock.monotonicMs() + Math.max(WALK_MS_MIN, nodesMax * MS_PER_NODE);
   const show = progress.of("Reading the tree");
   const walk = new Walk(client);
-  await walk.visit("/");
-  while (walk.parents.length > 0 && walk.visited < nodesMax && clock.monotonicMs() < endMs) {
-    const paths = walk.take(Math.min(REQUESTS_MAX, nodesMax - walk.visited));
-    await Promise.all(paths.map((path) => walk.visit(path)));
-    show(walk.visited);
+  const options = { order: "roundRobin", batchMax: REQUESTS_MAX, nodesMax } as const;
+  let [done, known] = [0, 1];
+  for await ({ done, known } of walkSubtree(["/"], (path) => walk.visit(path), options)) {
+    show(done);
+    if (clock.monotonicMs() >= endMs) break;
   }
   const gaps: UnavailableFact[] = [];
-  if (walk.parents.length > 0 || walk.hasSkippedList) {
-    const reason = `the walk of the tree has ended after ${formatCount(walk.visited)} nodes`;
+  if (done < known || walk.hasSkippedList) {
+    const reason = `the walk of the tree has ended after ${formatCount(done)} nodes`;
     gaps.push(
       new UnavailableFact(reason, "raise --max-nodes, or run 'ensemble inspect' on the files"),
     );
@@ -60,13 +56,10 @@ export async function walkTree(
 }
 
 class Walk {
-  /** Parents with children that are not visited yet, in the order of their turns. */
-  readonly parents: Parent[] = [];
   readonly closed: string[] = [];
   readonly busyParents: BusyParent[] = [];
   readonly systems = new FoundSystems();
   largest: LargeNode[] = [];
-  visited = 0;
   hasSkippedList = false;
   readonly #client: EnsembleClient;
 
@@ -74,23 +67,10 @@ class Walk {
     this.#client = client;
   }
 
-  take(count: number): string[] {
-    const paths: string[] = [];
-    while (paths.length < count) {
-      const parent = this.parents.shift();
-      const name = parent?.names.pop();
-      if (parent === undefined || name === undefined) break;
-      paths.push(joinPath(parent.path, name));
-      if (parent.names.length > 0) this.parents.push(parent);
-    }
-    return paths;
-  }
-
-  async visit(path: string): Promise<void> {
-    this.visited += 1;
+  async visit(path: string): Promise<string[]> {
     try {
       const stat = await this.#client.exists(path);
-      if (stat === null) return;
+      if (stat === null) return [];
       const [children, counter] = [stat.numChildren, counterOf(stat)];
       if (isBusyCounter(counter)) this.busyParents.push({ path, counter });
       if (stat.ephemeralOwner !== 0n) this.systems.noteEphemeral(path, stat.ephemeralOwner);
@@ -98,20 +78,21 @@ class Walk {
       if (children > CHILDREN_MAX) {
         this.hasSkippedList = true;
         this.#note({ path, kind: "children", bytes: children * NAME_BYTES_MIN, children });
-      } else if (children > 0) await this.#list(path);
+      } else if (children > 0) return await this.#list(path);
     } catch (error) {
       const code = error instanceof ZkError ? error.code : undefined;
       if (code === "noAuth") this.closed.push(path);
       else if (code !== "noNode") throw error;
     }
+    return [];
   }
 
-  async #list(path: string): Promise<void> {
+  async #list(path: string): Promise<string[]> {
     const { children: names } = await this.#client.getChildren(path);
     const bytes = names.reduce((sum, name) => sum + 4 + Buffer.byteLength(name), 0);
     this.#note({ path, kind: "children", bytes, children: names.length });
     this.systems.noteListing(path, names);
-    if (names.length > 0) this.parents.push({ path, names });
+    return names.map((name) => joinPath(path, name)).reverse();
   }
 
   #note(node: LargeNode): void {

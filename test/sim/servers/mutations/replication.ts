@@ -14,8 +14,9 @@ export const replicationMutations: readonly Mutation[] = [
     edits: [
       {
         file: "src/zab/quorum.ts",
-        find: "isQuorum: (mask, voterCount) => bitCount(mask) * 2 > voterCount",
-        replace: "isQuorum: (mask, voterCount) => (bitCount(mask) + (mask & 1)) * 2 > voterCount",
+        find: "isQuorum: (mask, voterCount) => isMajority(bitCount(mask), voterCount)",
+        replace:
+          "isQuorum: (mask, voterCount) => isMajority(bitCount(mask) + (mask & 1), voterCount)",
       },
     ],
   },
