@@ -8,6 +8,7 @@ export {
   parsePort,
 } from "./addresses.ts";
 export { assert, assertDefined } from "./assert.ts";
+export { capitalise } from "./capitalise.ts";
 export type { Clock } from "./clock.ts";
 export { TextError, decodeText, decodeTextOrLatin1, isUtf16, toUtf8 } from "./decode-text.ts";
 export {

@@ -6,7 +6,7 @@
 /** A stream of events with one reader. */
 export class EventStream<T> {
   readonly #pending = new Map<unknown, T>();
-  #wake: () => void = nothing;
+  #wake: () => void = () => undefined;
   #hasEnded = false;
 
   /** Adds an event, which replaces an earlier one with the same key. */
@@ -53,8 +53,4 @@ export class EventStream<T> {
       signal?.removeEventListener("abort", onAbort);
     }
   }
-}
-
-function nothing(): void {
-  // Nobody waits.
 }

@@ -3,20 +3,20 @@
  * are known to be usable. A configuration file that somebody else has written or changed stays.
  */
 import { existsSync } from "node:fs";
-import { dirname, join } from "node:path";
-import { EnsembleError, hashText } from "../base/index.ts";
+import { basename, dirname, join } from "node:path";
+import { EnsembleError, errnoOf, hashText } from "../base/index.ts";
 import { ConfigError, generalWarning, isSecretSetting, readLaunch } from "../config/index.ts";
 import { parseProperties, parseServerConfig, readTextFile } from "../config/index.ts";
 import type { ConfigSource, ConfigWarning, ServerConfig } from "../config/index.ts";
 import { formatProperty } from "../config/keys/index.ts";
-import { VERSION_FOLDER } from "../storage/index.ts";
+import { LOCK_GUARD_NAME, VERSION_FOLDER, serverOnFolder } from "../storage/index.ts";
 import { PRIVATE_FILE_MODE, createFolder, writeAtomically } from "../system/files/index.ts";
+import { FolderInUseError, lockFolder } from "../system/files/index.ts";
 import type { Environment } from "../system/index.ts";
 import { accountForVariables, traceWarnings } from "./account.ts";
 import { JAAS_KEY } from "./bitnami-logins.ts";
 import { chooseImage, isOnVolume, type ImageChoice } from "./choose-image.ts";
 import { Draft, wrongVariable } from "./draft.ts";
-import { isInUse } from "./folder-in-use.ts";
 import { checkMissingData } from "./missing-data.ts";
 import { checkRunningAlone, hasTakenPart } from "./run-alone.ts";
 import { formatStartNote, readStartNote, startNoteFile } from "./start-note.ts";
@@ -183,4 +183,20 @@ function write(file: string, content: string, isSecret: boolean): void {
   // An owner of -1 stays as it is.
   const access = isSecret ? { mode: PRIVATE_FILE_MODE, uid: -1, gid: -1 } : undefined;
   writeAtomically(file, content, access);
+}
+
+/** Finds a server that runs already, whose files a second start must leave alone. */
+function isInUse(dataDir: string): boolean {
+  if (!existsSync(join(dataDir, LOCK_GUARD_NAME))) return false;
+  try {
+    if (serverOnFolder(dataDir) !== null) return true;
+    // A server in another container shows only by its lock.
+    lockFolder(dataDir, basename(LOCK_GUARD_NAME, ".guard")).release();
+    return false;
+  } catch (error) {
+    // The server explains a copied lock, and a folder that it cannot write to.
+    if (error instanceof FolderInUseError) return !error.isByFile;
+    if (errnoOf(error) === undefined) throw error;
+    return false;
+  }
 }

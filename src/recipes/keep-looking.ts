@@ -21,7 +21,7 @@ export async function keepLooking(
   look: (wake: () => void) => Promise<boolean>,
 ): Promise<void> {
   let isDue = false;
-  let resume: () => void = nothing;
+  let resume: () => void = () => undefined;
   const wake = (): void => {
     isDue = true;
     resume();
@@ -44,8 +44,4 @@ export async function keepLooking(
     signal?.removeEventListener("abort", wake);
     endWatches(client, [path], wake, looking);
   }
-}
-
-function nothing(): void {
-  // Nobody waits.
 }

@@ -37,7 +37,7 @@ export class KeptNode implements AsyncDisposable {
   #isRemoved = false;
   #problem: unknown = null;
   #rivalTimer: NodeJS.Timeout | undefined;
-  #wake: () => void = nothing;
+  #wake: () => void = () => undefined;
 
   private constructor(client: EnsembleClient, path: string) {
     this.#client = client;
@@ -242,8 +242,4 @@ export class KeptNode implements AsyncDisposable {
 
 function wasRemoved(path: string): ZkError {
   return new ZkError("noNode", `'${path}' was removed by its owner`);
-}
-
-function nothing(): void {
-  // The loop has not begun.
 }

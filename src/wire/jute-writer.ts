@@ -243,6 +243,6 @@ export class JuteWriter {
 
 const ignore = (): void => undefined;
 
-function viewOf(buffer: Buffer): DataView {
+export function viewOf(buffer: Buffer): DataView {
   return new DataView(buffer.buffer, buffer.byteOffset, buffer.length);
 }

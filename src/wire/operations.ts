@@ -4,7 +4,7 @@
  */
 import type { EncodedData } from "./encoded-data.ts";
 import { JuteReader } from "./jute-reader.ts";
-import { JuteWriter } from "./jute-writer.ts";
+import { JuteWriter, viewOf } from "./jute-writer.ts";
 import { openAcl, readAcl, writeAcl, type Acl, type Stat } from "./records.ts";
 
 /** A buffer up to this length is copied faster than it gets a DataView. */
@@ -129,8 +129,4 @@ export class Operations {
     this.bytes = isCopied ? this.#copy : bytes;
     this.view = view;
   }
-}
-
-function viewOf(bytes: Buffer): DataView {
-  return new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
 }

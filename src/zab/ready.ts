@@ -254,10 +254,6 @@ export class Outbox {
     return this.#readyCount;
   }
 
-  get lastSeq(): number {
-    return this.#seq;
-  }
-
   nextSeq(): number {
     this.#seq += 1;
     return this.#seq;

@@ -1,8 +1,7 @@
 /** Finds the transactions before and after a time in a server's logs. */
-import { formatHex } from "../../wire/index.ts";
 import { BackupError } from "../backup-error.ts";
 import type { Bound } from "./bounded-recovery.ts";
-import type { Moment } from "../names/moment.ts";
+import { spellMoment, type Moment } from "../names/moment.ts";
 import { walkLogs, type ServerFiles } from "./server-files.ts";
 
 /** The bound of a time. */
@@ -32,23 +31,19 @@ export async function boundOfTime(files: ServerFiles, wantedMs: number): Promise
   const { last, beforeLater, later } = found;
   const logs = `The logs in '${files.logHome.path}'`;
   if (last === null) {
-    const begin = later === null ? "have no transaction" : `begin at ${describe(later)}`;
+    const begin = later === null ? "have no transaction" : `begin at ${spellMoment(later)}`;
     throw new BackupError("not-found", `${logs} do not have this time: they ${begin}`);
   }
   if (later !== null && later.zxid < last.zxid) {
-    const first = beforeLater === null ? `before ${describe(later)}` : describe(beforeLater);
+    const first = beforeLater === null ? `before ${spellMoment(later)}` : spellMoment(beforeLater);
     throw new BackupError(
       "not-found",
       `${logs} have this time more than once, because a clock went back: first ${first}, ` +
-        `last ${describe(last)}. Choose one with --zxid or --before`,
+        `last ${spellMoment(last)}. Choose one with --zxid or --before`,
     );
   }
   if (last.timeMs === wantedMs) return { upTo: last.zxid, next: null, doubt: null };
   if (later !== null) return { upTo: last.zxid, next: later.zxid, doubt: null };
-  const doubt = `the logs end at ${describe(last)}, before this time`;
+  const doubt = `the logs end at ${spellMoment(last)}, before this time`;
   return { upTo: last.zxid, next: null, doubt };
-}
-
-function describe({ zxid, timeMs }: Moment): string {
-  return `${formatHex(zxid)} (${new Date(timeMs).toISOString()})`;
 }

@@ -1,18 +1,12 @@
 /**
  * Inputs of `ensemble operator`: dependencies that the process provides, and command-line flags.
  */
-import type { Logger } from "../../base/index.ts";
 import type { ClusterFlags } from "../../kube/index.ts";
 import type { Environment } from "../../system/index.ts";
+import type { ServeDeps } from "../shared/serve.ts";
 
 /** Dependencies of the command, which the process provides. */
-export interface OperatorDeps {
-  readonly createLogger: (options: {
-    readonly file: string | null;
-    readonly level: string;
-  }) => Logger;
-  /** Calls the handler at each Ctrl-C or SIGTERM from now on. */
-  readonly onStopSignal: (handler: () => void) => void;
+export interface OperatorDeps extends Pick<ServeDeps, "createLogger" | "onStopSignal"> {
   /** Environment variables, which locate a kubeconfig or show that this process runs in a pod. */
   readonly env: Environment;
   /** The name of this pod, or of this machine. */

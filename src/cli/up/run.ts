@@ -13,11 +13,25 @@ import {
   watchText,
   type Ensemble,
 } from "../../operator/index.ts";
+import { LocalConsole, type ConsoleEvent, type LocalEvent } from "../../operator/index.ts";
 import { readUserText } from "../../system/files/index.ts";
-import { createUpConsole, type UpConsole } from "./up-console.ts";
 import { adviseOnCount, adviseOnFlags, adviseOnHost, createEventPrinter } from "./up-events.ts";
+import { connectionStringOf, describeConsoleEvent } from "./up-events.ts";
 import type { UpDeps, UpFlags } from "./up-options.ts";
 import { createTell, note, type Tell } from "./up-output.ts";
+
+const LOG_FILE = "web-console.log";
+
+interface UpConsole extends Pick<LocalConsole, "stop" | "kill"> {
+  /** Gets each event of the ensemble, after it was printed. */
+  onEvent(event: LocalEvent): void;
+}
+
+interface Running {
+  readonly local: LocalEnsemble;
+  readonly ensemble: Ensemble;
+  readonly folder: string;
+}
 
 /** Resolves when the ensemble has been stopped. */
 export async function runUp(
@@ -132,4 +146,40 @@ function countMembers({ spec: { replicas, observers } }: Ensemble): string {
 function showPath(folder: string, workingFolder: string): string {
   const path = relative(workingFolder, folder);
   return path === "" || path.startsWith("..") ? folder : path;
+}
+
+/**
+ * Runs the web console beside the members of `ensemble up`, and prints its address.
+ * The console starts only when the members serve, or have been failing to for a while. So it takes
+ * neither their ports nor processor time from their start.
+ */
+function createUpConsole(
+  { local, ensemble: { metadata }, folder }: Running,
+  flags: UpFlags,
+  deps: UpDeps,
+): UpConsole {
+  const tell = createTell(flags, deps);
+  const show = (event: ConsoleEvent): void => tell({ ...event }, describeConsoleEvent(event));
+  const webConsole = new LocalConsole({
+    name: `${metadata.namespace}/${metadata.name}`,
+    login: local.operatorLogin,
+    port: flags.consolePort ?? (flags.clientPortBase === 0 ? 0 : null),
+    logFile: join(folder, LOG_FILE),
+    program: deps.consoleProgram,
+    onEvent: show,
+  });
+  return {
+    stop: () => webConsole.stop(),
+    kill: () => webConsole.kill(),
+    onEvent({ kind }) {
+      const isTable = kind === "serving" || kind === "membersChanged";
+      const mayStart = isTable || kind === "stillWaiting";
+      // Steps of the operator change the membership.
+      if (mayStart || kind === "progress") webConsole.follow(connectionStringOf(local.report()));
+      if (mayStart) webConsole.start();
+      const { address } = webConsole;
+      if (!isTable || address === null) return;
+      show({ kind: "consoleListens", address });
+    },
+  };
 }

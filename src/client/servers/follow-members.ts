@@ -35,7 +35,7 @@ export class MemberFollower {
   readonly #parts: FollowParts;
   #members: ReadonlySet<string> | null = null;
   #isFollowing = false;
-  #cancel: () => void = nothing;
+  #cancel: () => void = () => undefined;
 
   constructor(parts: FollowParts) {
     this.#parts = parts;
@@ -87,8 +87,4 @@ export class MemberFollower {
       });
     });
   }
-}
-
-function nothing(): void {
-  // Nothing to do.
 }

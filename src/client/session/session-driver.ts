@@ -61,8 +61,8 @@ export class SessionDriver {
   #lastFailure: Error | null = null;
   /** Attempts to make before those of the list. */
   #moves: Attempt[] = [];
-  #cancelAttempt: () => void = nothing;
-  #cancelTimer: () => void = nothing;
+  #cancelAttempt: () => void = () => undefined;
+  #cancelTimer: () => void = () => undefined;
   #timerAtMs = Infinity;
   #acceptedAtMs = -Infinity;
   #pumpIsDue = false;
@@ -150,7 +150,7 @@ export class SessionDriver {
       Math.min(session.refusals.inARow * REFUSAL_PAUSE_MS, REFUSAL_PAUSE_MS_MAX),
     );
     this.#cancelAttempt = timers.start(pauseMs, () => {
-      this.#cancelAttempt = nothing;
+      this.#cancelAttempt = () => undefined;
       this.#open(server);
     });
   }
@@ -285,7 +285,3 @@ export class SessionDriver {
 
 /** States that a server's answer leads to: the next attempt to connect needs no pause. */
 const answers: ReadonlySet<SessionState> = new Set<SessionState>(["connected", "expired"]);
-
-function nothing(): void {
-  // Nothing to cancel.
-}

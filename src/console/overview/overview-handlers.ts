@@ -1,12 +1,12 @@
 /** The functions that answer the calls of the page Overview. */
-import type { overviewCalls, Figure, MemberView, Plots } from "../api/overview.ts";
+import { numberOf } from "../../admin/index.ts";
+import type { Figure, MemberView, Plots, TreeSize, overviewCalls } from "../api/overview.ts";
 import type { Handlers } from "../handler.ts";
 import { handOver, offerHandOver } from "./hand-over.ts";
 import { StatusPoller, type StatusSnapshot } from "./status-poller.ts";
-import { describeProblem, type MemberStatus } from "../../diagnose/index.ts";
+import { describeProblem, reportOf, type MemberStatus } from "../../diagnose/index.ts";
 import { stepsFor } from "./member-samples.ts";
 import { titleOf } from "./seen-events.ts";
-import { describeSize } from "./tree-size.ts";
 
 export const overviewHandlers: Handlers<typeof overviewCalls> = {
   overview: async ({ events }, { ensemble }) => {
@@ -63,5 +63,23 @@ function describePlots({ atMs, status, pasts }: StatusSnapshot): Plots {
     },
     means: sampled.map(({ title }) => title),
     missing,
+  };
+}
+
+/**
+ * Takes the size of the tree from the answers that the page Overview has anyway.
+ * The leader's figures are the newest, so they come first.
+ */
+function describeSize({ status, probes }: StatusSnapshot): TreeSize | null {
+  const serving = probes.filter((one) => one.member.isForeign !== true && reportOf(one)?.mode);
+  const probe = serving.find(({ member }) => member.id === status.leader) ?? serving[0];
+  const { nodes = null, dataRoom: room = null } = reportOf(probe) ?? {};
+  if (nodes === null) return null;
+  const monitor = probe?.monitor?.ok === true ? probe.monitor.value : undefined;
+  return {
+    nodes,
+    ephemerals: numberOf(monitor?.get("ephemerals_count")),
+    bytes: numberOf(monitor?.get("approximate_data_size")),
+    room: room && { usedBytes: room.usedBytes, maxBytes: room.maxBytes },
   };
 }

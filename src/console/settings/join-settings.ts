@@ -1,4 +1,5 @@
 /** Joins the settings of all servers with the table of keys, and finds where they differ. */
+import { capitalise } from "../../base/index.ts";
 import { findUnsafeSettings, type ConfigWarning } from "../../config/index.ts";
 import { CONFIG_SECTIONS, findConfigKey, type ConfigKey } from "../../config/keys/index.ts";
 import type { Setting, SettingValue, SettingWarning, SettingsView } from "../api/settings.ts";
@@ -105,11 +106,11 @@ function warningsOf({ server, values, warnings }: ReportedSettings): Warning[] {
     text === null ? [] : [[key, text] as const],
   );
   const unsafe = findUnsafeSettings(new Map(set)).map(({ key, isGrave, harm, fix }) => {
-    return { server, key, isGrave, text: `${capitalised(harm)}. ${fix}.` };
+    return { server, key, isGrave, text: `${capitalise(harm)}. ${fix}.` };
   });
   const parsed = warnings.map(({ key: name, message, remark }) => {
     const key = findConfigKey(name ?? "")?.name ?? "";
-    if (values.has(key)) return { server, key, isGrave: false, text: `${capitalised(remark)}.` };
+    if (values.has(key)) return { server, key, isGrave: false, text: `${capitalise(remark)}.` };
     return { server, key: null, isGrave: false, text: withoutFolder(message) };
   });
   return [...unsafe, ...parsed];
@@ -141,8 +142,4 @@ function rankOf({ warnings, values, differs, takes, isChanged }: Setting): numbe
     true,
   ];
   return ranks.indexOf(true);
-}
-
-function capitalised(text: string): string {
-  return text.charAt(0).toUpperCase() + text.slice(1);
 }

@@ -54,11 +54,6 @@ export function asAlert(alert: AlertName, outcomes: readonly Outcome[]): Outcome
   return outcomes.map((one) => (one.kind === "notChecked" ? one : { ...one, alert }));
 }
 
-/** Begins a clause with a capital letter. */
-export function asSentence(clause: string): string {
-  return clause.charAt(0).toUpperCase() + clause.slice(1);
-}
-
 export function gap(about: Named, { reason, remedy }: UnavailableFact): NotChecked {
   return { kind: "notChecked", servers: namesOf(about), reason, remedy };
 }

@@ -1,8 +1,10 @@
 /** Runs the checks on the facts, and makes one report of their outcomes. It does no I/O. */
+import { capitalise } from "../../base/index.ts";
+import { describeCure, type AlertName } from "../../health/index.ts";
 import { withAbsentMembers } from "./absent-servers.ts";
-import { withAlerts } from "./alert-findings.ts";
 import { CHECK_NAMES } from "./check-names.ts";
 import type { Check, Finding, NotChecked, Outcome } from "./check.ts";
+import { error, warning } from "./check.ts";
 import { clocks } from "./checks/clocks.ts";
 import { connections } from "./checks/connections.ts";
 import { counters } from "./checks/counters.ts";
@@ -22,6 +24,20 @@ import { tooLarge } from "./checks/too-large.ts";
 import { unsafeSettings } from "./checks/unsafe-settings.ts";
 import { voters } from "./checks/voters.ts";
 import type { Facts } from "./facts.ts";
+
+/** All other alerts belong to `service`. */
+const CHECK_OF: ReadonlyMap<string, string> = new Map<AlertName, string>([
+  ["EnsembleVolumeFills", "disk-fills"],
+  ["EnsembleDiskStalls", "disk-slow"],
+  ["EnsembleDiskSlow", "disk-slow"],
+  ["EnsembleWritesSlow", "disk-slow"],
+  ["EnsembleRequestsTooLarge", "too-large"],
+  ["EnsembleCounterRunsOut", "counters"],
+  ["EnsembleConnectionsRefused", "connections"],
+  ["EnsembleFilesRunOut", "connections"],
+  ["EnsembleMemoryRunsOut", "memory"],
+  ["EnsembleLeftOpen", "open-door"],
+]);
 
 export interface Report {
   /** `down` or `unknown` as in `ensemble status`; otherwise the worst kind of finding. */
@@ -93,4 +109,25 @@ function merge(outcomes: readonly Outcome[]): Outcome[] {
     ...group[0]!,
     servers: [...new Set(group.flatMap(({ servers }) => servers))],
   }));
+}
+
+/**
+ * Turns the alerts that `ensemble status` sees into findings of the checks on their topics.
+ * Adds the alerts of a check, except those that it has found in its own words.
+ */
+function withAlerts(check: string, own: readonly Outcome[], { status }: Facts): Outcome[] {
+  const added = (status?.alerts ?? []).flatMap(({ alert, isFault, server, message }) => {
+    const isFound = own.some(
+      (one) =>
+        one.kind !== "notChecked" &&
+        one.alert === alert &&
+        (one.kind === "error" || !isFault) &&
+        (server === null || one.servers.includes(server)),
+    );
+    if (isFound || (CHECK_OF.get(alert) ?? "service") !== check) return [];
+    const about = server === null ? [] : { name: server };
+    const report = isFault ? error : warning;
+    return { ...report(about, capitalise(message), capitalise(describeCure(alert))), alert };
+  });
+  return [...own, ...added];
 }

@@ -15,6 +15,7 @@ import { ZkError, connect, fixedSession, type ServerAddress } from "../../client
 import { parseProperties } from "../../config/index.ts";
 import { findConfigKey } from "../../config/keys/index.ts";
 import { escapeLine } from "../../system/index.ts";
+import { withoutPrefix } from "../api/member-keys.ts";
 
 export type Settings = ReadonlyMap<string, string>;
 
@@ -129,10 +130,6 @@ export function settingsOfProperties(
 /** Parses the text of a `zoo.cfg`. @throws ConfigError */
 export function parseSettings(text: string, file: string): Settings {
   return new Map(parseProperties(text, file).map(({ key, value }) => [key, value.trim()]));
-}
-
-function withoutPrefix(key: string): string {
-  return key.replace(/^zookeeper\./u, "");
 }
 
 /**

@@ -111,6 +111,6 @@ export function isOperatorKey(key: string): boolean {
   );
 }
 
-function withoutPrefix(key: string): string {
+export function withoutPrefix(key: string): string {
   return key.replace(/^zookeeper\./u, "");
 }

@@ -5,35 +5,13 @@ import { readAnswer } from "../../system/index.ts";
 import { BACKUP_CONTAINER, BACKUP_PORT } from "../desired/backup-pods.ts";
 import { nodeNameOf } from "../objects/cluster-reader.ts";
 import { commandErrorOf } from "../objects/pod-failures.ts";
+import { conditionOf, containerOf, statusOf } from "../objects/pod-status.ts";
+import type { Explained } from "../objects/pod-status.ts";
 
 const ANSWER_MS_MAX = 5000;
 
 /** The only reason for which a kubelet calls a pod with ready containers unready. */
 const GATES_REASON = "ReadinessGatesNotReady";
-
-interface PodStatus {
-  readonly podIP?: string;
-  readonly conditions?: readonly PodCondition[];
-  readonly containerStatuses?: readonly ContainerStatus[];
-}
-
-interface PodCondition {
-  readonly type: string;
-  readonly status: string;
-  readonly reason?: string;
-  readonly message?: string;
-}
-
-interface ContainerStatus {
-  readonly name: string;
-  readonly state?: ContainerState;
-  readonly lastState?: ContainerState;
-}
-
-interface ContainerState {
-  readonly waiting?: { readonly reason?: string; readonly message?: string };
-  readonly terminated?: { readonly exitCode: number; readonly message?: string };
-}
 
 /** Returns the newest pod of a child; undefined if there is none. */
 export function findPod(
@@ -49,14 +27,9 @@ export function findPod(
   return pods.sort((a, b) => (createdAt(a) < createdAt(b) ? 1 : -1))[0];
 }
 
-export function isReady(pod: KubeObject | undefined): boolean {
-  const { conditions = [] } = statusOf(pod);
-  return conditions.some(({ type, status }) => type === "Ready" && status === "True");
-}
-
 /** Returns what the container of an ended pod has written for us; null if it failed or runs. */
 export function resultOf(pod: KubeObject | undefined): string | null {
-  const ended = containerOf(pod)?.state?.terminated;
+  const ended = containerOf(statusOf(pod), BACKUP_CONTAINER)?.state?.terminated;
   return ended?.exitCode === 0 ? (ended.message ?? null) : null;
 }
 
@@ -66,8 +39,7 @@ export function resultOf(pod: KubeObject | undefined): string | null {
  * and evicts them later.
  */
 export function lostNodeOf(pod: KubeObject | undefined): string | null {
-  const { conditions = [] } = statusOf(pod);
-  const find = (type: string) => conditions.find((condition) => condition.type === type);
+  const find = (type: string) => conditionOf(statusOf(pod), type);
   const [ready, containers] = [find("Ready"), find("ContainersReady")];
   const isOverruled =
     ready?.status === "False" && containers?.status === "True" && ready.reason !== GATES_REASON;
@@ -89,7 +61,7 @@ export function troubleOf(pod: KubeObject | undefined): string | null {
   if (ended !== undefined && ended.exitCode !== 0) {
     return errorOf(ended.message) ?? `The pod ended with exit code ${ended.exitCode}`;
   }
-  const waiting = containerOf(pod)?.state?.waiting;
+  const waiting = containerOf(statusOf(pod), BACKUP_CONTAINER)?.state?.waiting;
   if (waiting?.message !== undefined) return waiting.message;
   return unscheduledOf(pod)?.message ?? null;
 }
@@ -99,7 +71,7 @@ export function isUnschedulable(pod: KubeObject | undefined): boolean {
   return unscheduledOf(pod) !== undefined;
 }
 
-function unscheduledOf(pod: KubeObject | undefined): PodCondition | undefined {
+function unscheduledOf(pod: KubeObject | undefined): Explained | undefined {
   const { conditions = [] } = statusOf(pod);
   return conditions.find(({ type, status }) => type === "PodScheduled" && status === "False");
 }
@@ -117,18 +89,9 @@ export async function askPod(pod: KubeObject | undefined, path: string): Promise
   return JSON.parse(await readAnswer(answer.body));
 }
 
-/** Returns the state of our container. Webhooks may have added others. */
-function containerOf(pod: KubeObject | undefined): ContainerStatus | undefined {
-  return statusOf(pod).containerStatuses?.find(({ name }) => name === BACKUP_CONTAINER);
-}
-
-function lastEndOf(pod: KubeObject | undefined): ContainerState["terminated"] {
-  const container = containerOf(pod);
+function lastEndOf(pod: KubeObject | undefined) {
+  const container = containerOf(statusOf(pod), BACKUP_CONTAINER);
   return container?.state?.terminated ?? container?.lastState?.terminated;
-}
-
-function statusOf(pod: KubeObject | undefined): PodStatus {
-  return pod?.["status"] ?? {};
 }
 
 /** Returns the error at the end of a log, or else its last line. */

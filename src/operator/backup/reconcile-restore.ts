@@ -14,6 +14,7 @@ import type { BackupOwner } from "../desired/backup-children.ts";
 import { buildBackupPolicy } from "../desired/backup-policy.ts";
 import { isFormer } from "../desired/member-orders.ts";
 import { isBeingDeleted } from "../objects/cluster-reader.ts";
+import { isPodReady } from "../objects/pod-status.ts";
 import type { Recorded } from "../plan/ensemble-observed.ts";
 import { awaitsFirstData, readRecord } from "../plan/record.ts";
 import { isOwnedBy } from "../objects/child-writer.ts";
@@ -22,7 +23,7 @@ import { findMountFailure } from "../objects/pod-failures.ts";
 import { ENSEMBLE } from "../objects/resources.ts";
 import { findEnsemble, findMoment, type BackupTools } from "./backup-context.ts";
 import { readOwner, readStatus, type Report } from "./backup-object.ts";
-import { findPod, isReady, troubleOf } from "./backup-pods.ts";
+import { findPod, troubleOf } from "./backup-pods.ts";
 import { checkMoment } from "./check-times.ts";
 import { refusalOfDeployment } from "./pod-refusals.ts";
 import { findRefusal, isOutdated, isRefused } from "./refused-restores.ts";
@@ -119,7 +120,7 @@ async function prepare(
   await children.putIf(ensemble.spec.networkPolicy.enabled, policy, uid);
   const newest = findPod(cache, { namespace, instance });
   const pod = isOutdated(newest, offer) ? undefined : newest;
-  if (!isReady(pod)) {
+  if (!isPodReady(pod)) {
     const refusal = findRefusal(attempt, pod);
     if (refusal !== null) return { report: refusal };
     const deployment = cache.get(DEPLOYMENT, { namespace, name: instance });

@@ -5,9 +5,10 @@ import { archiverName, buildArchiver } from "../desired/backup-children.ts";
 import { buildArchiverMonitoring, buildArchiverService } from "../desired/backup-monitoring.ts";
 import { buildBackupPolicy } from "../desired/backup-policy.ts";
 import { findMountFailure } from "../objects/pod-failures.ts";
+import { isPodReady } from "../objects/pod-status.ts";
 import { findEnsemble, findStore, type BackupTools } from "./backup-context.ts";
 import { readOwner, type Report } from "./backup-object.ts";
-import { findPod, isReady, isUnschedulable, lostNodeOf, troubleOf } from "./backup-pods.ts";
+import { findPod, isUnschedulable, lostNodeOf, troubleOf } from "./backup-pods.ts";
 import { checkSchedule } from "./check-times.ts";
 import { refusalOfDeployment } from "./pod-refusals.ts";
 import { DEPLOYMENT, STORE } from "./resources.ts";
@@ -81,7 +82,7 @@ async function look(pod: KubeObject | undefined, { ask }: BackupTools): Promise<
     ...present({ lastBaseTime: seen.lastBaseTime, lastVerifiedTime: seen.lastVerifiedTime }),
   };
   const isWarning = seen.lastError !== null;
-  if (isReady(pod)) {
+  if (isPodReady(pod)) {
     const message = seen.lastError ?? "Every transaction is archived within seconds";
     return { phase: "Archiving", message, facts, isWarning };
   }

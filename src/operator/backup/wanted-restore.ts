@@ -6,7 +6,7 @@ import type { KubeObject } from "../../kube/index.ts";
 import type { RestoreSpec } from "../api/backup-schemas.ts";
 import { readFields, type Ensemble } from "../api/index.ts";
 import { offerAddress } from "../desired/backup-children.ts";
-import { isBeingDeleted } from "../objects/cluster-reader.ts";
+import { isBeingDeleted, ownersOf } from "../objects/cluster-reader.ts";
 import type { OfferedRestore } from "../plan/ensemble-wanted.ts";
 import { awaitsFirstData, readRecord } from "../plan/record.ts";
 import { isOwnedBy } from "../objects/child-writer.ts";
@@ -43,10 +43,7 @@ export function hasConsent({ ensembleUid }: RestoreSpec, ensemble: Ensemble): bo
 
 /** Whether a restore was to begin another `Ensemble` of this name, and is about to go with it. */
 function isOfFormerObject(restore: KubeObject, ensembleUid: string): boolean {
-  const { ownerReferences = [] } = restore.metadata as {
-    readonly ownerReferences?: readonly { readonly kind: string }[];
-  };
-  const isOfEnsemble = ownerReferences.some(({ kind }) => kind === "Ensemble");
+  const isOfEnsemble = ownersOf(restore).some(({ kind }) => kind === "Ensemble");
   return isOfEnsemble && !isOwnedBy(restore, ensembleUid);
 }
 

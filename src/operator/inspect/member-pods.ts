@@ -4,6 +4,9 @@ import { POD, type KubeObject } from "../../kube/index.ts";
 import { memberLabels } from "../desired/child.ts";
 import { memberIdOf } from "../desired/member-names.ts";
 import { MEMBER_CONTAINER } from "../desired/pod-template.ts";
+import { isBeingDeleted, nodeNameOf } from "../objects/cluster-reader.ts";
+import { conditionOf, containerOf, isPodReady, statusOf } from "../objects/pod-status.ts";
+import type { Explained, PodStatus } from "../objects/pod-status.ts";
 import { declaredPortOf } from "../reconcile/observe/client-port.ts";
 import type { ClusterEnsemble } from "./find-ensemble.ts";
 
@@ -26,29 +29,6 @@ export interface MemberPod {
   readonly detail: string | null;
 }
 
-interface Explained {
-  readonly reason?: string;
-  readonly message?: string;
-}
-
-interface ContainerState {
-  readonly running?: object;
-  readonly waiting?: Explained;
-  readonly terminated?: Explained & { readonly exitCode?: number };
-}
-
-interface PodStatus extends Explained {
-  readonly phase?: string;
-  readonly podIP?: string;
-  readonly conditions?: readonly (Explained & { readonly type: string; readonly status: string })[];
-  readonly containerStatuses?: readonly {
-    readonly name: string;
-    readonly restartCount?: number;
-    readonly state?: ContainerState;
-    readonly lastState?: ContainerState;
-  }[];
-}
-
 /** Returns the pods by ascending id. */
 export async function listMemberPods({ cluster, ensemble }: ClusterEnsemble): Promise<MemberPod[]> {
   const pods = await cluster.list(POD, memberLabels(ensemble));
@@ -68,22 +48,20 @@ export function readMemberPod(pod: KubeObject): MemberPod | null {
   const { name, uid } = pod.metadata;
   const id = memberIdOf(name);
   if (id === null) return null;
-  const status: PodStatus = pod["status"] ?? {};
-  const { nodeName = null } = (pod["spec"] ?? {}) as { readonly nodeName?: string };
-  const container = containerOf(status);
-  const isDeleted = pod.metadata["deletionTimestamp"] !== undefined;
-  const { reason = status.phase ?? "Pending", message = null } = isDeleted
+  const status = statusOf(pod);
+  const container = containerOf(status, MEMBER_CONTAINER);
+  const { reason = status.phase ?? "Pending", message = null } = isBeingDeleted(pod)
     ? { reason: "Terminating" }
     : explain(status);
   return {
     id,
     name,
     uid,
-    node: nodeName,
+    node: nodeNameOf(pod),
     ip: status.podIP ?? null,
     clientPort: declaredPortOf(pod),
     isRunning: container?.state?.running !== undefined,
-    isReady: conditionOf(status, "Ready")?.status === "True",
+    isReady: isPodReady(pod),
     wasOutOfMemory:
       (container?.state?.terminated ?? container?.lastState?.terminated)?.reason === "OOMKilled",
     restarts: container?.restartCount ?? 0,
@@ -95,19 +73,11 @@ export function readMemberPod(pod: KubeObject): MemberPod | null {
 function explain(status: PodStatus): Explained {
   const scheduled = conditionOf(status, "PodScheduled");
   if (scheduled?.status === "False") return scheduled;
-  const { state = {}, lastState = {} } = containerOf(status) ?? {};
+  const { state = {}, lastState = {} } = containerOf(status, MEMBER_CONTAINER) ?? {};
   const ended = state.terminated ?? lastState.terminated;
   const current = state.waiting ?? state.terminated ?? status;
   const isCrashed = state.terminated !== undefined || current.reason === "CrashLoopBackOff";
   if (!isCrashed || ended === undefined) return current;
   const cause = ended.reason === "OOMKilled" ? ", out of memory" : "";
   return { ...current, message: `the process ended with exit code ${ended.exitCode ?? 0}${cause}` };
-}
-
-function containerOf({ containerStatuses = [] }: PodStatus) {
-  return containerStatuses.find(({ name }) => name === MEMBER_CONTAINER);
-}
-
-function conditionOf({ conditions = [] }: PodStatus, type: string) {
-  return conditions.find((condition) => condition.type === type);
 }

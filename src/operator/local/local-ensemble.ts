@@ -25,7 +25,7 @@ import { planEnsemble, type EnsembleWanted } from "../plan/index.ts";
 import { Announcer, type EnsembleEvent } from "./announcer.ts";
 import { carryOut } from "./carry-out.ts";
 import { explainMember } from "./explain-member.ts";
-import { LocalFolder } from "./local-folder.ts";
+import { LocalFolder, type LocalFolderOptions } from "./local-folder.ts";
 import type { MemberEvent, MemberReport } from "./local-member.ts";
 import { LocalProcesses } from "./local-processes.ts";
 import { localServerLine } from "./member-files.ts";
@@ -35,18 +35,7 @@ import { describeProgress, type Progress } from "./progress.ts";
 import { WakeableDelay } from "./wakeable-delay.ts";
 
 /** The ensemble to run, and how to run it. */
-export interface LocalEnsembleOptions {
-  readonly ensemble: Ensemble;
-  /** The ensemble's folder; created when it does not exist. */
-  readonly folder: string;
-  /** First client port; 0 for any in a new ensemble; null for the recorded ones, or from 2181. */
-  readonly clientPortBase: number | null;
-  /** First port between members; 0 for any; null for the recorded ones, or from 28880. */
-  readonly peerPortBase: number | null;
-  /** First admin port; 0 for any. @default the recorded ones, or from 8080 */
-  readonly adminPortBase?: number | undefined;
-  /** The IP address of all ports but those between members. @default 127.0.0.1 */
-  readonly host?: string | undefined;
+export interface LocalEnsembleOptions extends Omit<LocalFolderOptions, "onWait" | "onNote"> {
   readonly server: ServerCommand;
   readonly clock: Clock;
   /** Called for everything that happens, in order. */

@@ -24,10 +24,15 @@ import { memberPaths, type MemberPaths } from "./member-files.ts";
 /** The ensemble to open the folder for, and its options. */
 export interface LocalFolderOptions {
   readonly ensemble: Ensemble;
+  /** The ensemble's folder; created when it does not exist. */
   readonly folder: string;
+  /** First client port; 0 for any in a new ensemble; null for the recorded ones, or from 2181. */
   readonly clientPortBase: number | null;
+  /** First port between members; 0 for any; null for the recorded ones, or from 28880. */
   readonly peerPortBase: number | null;
+  /** First admin port; 0 for any. @default the recorded ones, or from 8080 */
   readonly adminPortBase?: number | undefined;
+  /** The IP address of all ports but those between members. @default 127.0.0.1 */
   readonly host?: string | undefined;
   /** Called with the reason when opening takes longer. */
   readonly onWait: (reason: string) => void;

@@ -9,7 +9,7 @@ import type { Ensemble } from "../api/index.ts";
 import { SUCCESSOR, successorOf } from "../desired/aliases.ts";
 import { memberLabels } from "../desired/child.ts";
 import { OperatorError } from "../operator-error.ts";
-import { labelsOf } from "./cluster-reader.ts";
+import { FreshReader, labelsOf, ownersOf } from "./cluster-reader.ts";
 import { FIELD_MANAGER, UNWATCHED, childType } from "./resources.ts";
 import { isMarked, marked, type AppliedChildren } from "./applied-children.ts";
 
@@ -23,12 +23,6 @@ export interface ChildOwner {
 export interface DoorOptions {
   readonly client: KubeClient;
   readonly applied: AppliedChildren;
-}
-
-interface OwnerReference {
-  readonly uid?: string;
-  readonly kind?: string;
-  readonly name?: string;
 }
 
 /** Whether the ensemble with this uid owns an object. */
@@ -81,12 +75,7 @@ export async function findNamesake(
     const fieldSelector = `metadata.name=${name}`;
     return (await client.list(type, { namespace, fieldSelector })).objects[0];
   }
-  try {
-    return await client.get(type, { name, namespace });
-  } catch (error) {
-    if (error instanceof KubeError && error.code === "NOT_FOUND") return undefined;
-    throw error;
-  }
+  return new FreshReader(client).get(type, { name, namespace });
 }
 
 /**
@@ -136,8 +125,4 @@ function inherit(client: KubeClient, service: KubeObject, child: Manifest): Prom
     { op: "add", path: "/spec/ports", value: ports },
     { op: "add", path: "/spec/publishNotReadyAddresses", value: false },
   ]);
-}
-
-function ownersOf({ metadata }: KubeObject): readonly OwnerReference[] {
-  return (metadata["ownerReferences"] ?? []) as readonly OwnerReference[];
 }

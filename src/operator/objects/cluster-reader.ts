@@ -87,3 +87,13 @@ export function isAbandoned({ metadata }: KubeObject): boolean {
 export function nodeNameOf(pod: KubeObject): string | null {
   return ((pod["spec"] ?? {}) as { readonly nodeName?: string }).nodeName ?? null;
 }
+
+interface Owner {
+  readonly uid: string;
+  readonly kind: string;
+  readonly name: string;
+}
+
+export function ownersOf({ metadata }: KubeObject): readonly Owner[] {
+  return (metadata["ownerReferences"] ?? []) as readonly Owner[];
+}

@@ -1,5 +1,6 @@
 /** Why a pod fails, in the words of its container or of Kubernetes' Events. */
 import { KubeError, EVENT, type KubeClient, type KubeObject } from "../../kube/index.ts";
+import { statusOf } from "./pod-status.ts";
 
 /** What each line of a command's error begins with. */
 const ERROR_PREFIX = "ensemble: ";
@@ -17,9 +18,7 @@ export function commandErrorOf(log = ""): string | null {
 
 /** Whether a pod has a node, and none of its containers has been created. */
 export function isBeingCreated(pod: KubeObject | undefined): pod is KubeObject {
-  const { containerStatuses = [] } = (pod?.["status"] ?? {}) as {
-    readonly containerStatuses?: readonly { readonly state?: { waiting?: { reason?: string } } }[];
-  };
+  const { containerStatuses = [] } = statusOf(pod);
   return containerStatuses.some(({ state }) => state?.waiting?.reason === "ContainerCreating");
 }
 

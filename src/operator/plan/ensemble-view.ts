@@ -109,10 +109,8 @@ export function canLeave(view: EnsembleView, sid: number): boolean {
 export function hasQuorum(view: EnsembleView): boolean {
   const { committed } = view.observed;
   if (committed === null || view.leader === null) return false;
-  return isMajority(
-    committed.voters.length - unhealthyVoters(view).length,
-    committed.voters.length,
-  );
+  const { voters } = committed;
+  return isMajority(voters.length - unhealthyVoters(view).length, voters.length);
 }
 
 /** Whether a majority of the voters serves even without this member. */

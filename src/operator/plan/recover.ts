@@ -19,7 +19,7 @@ import { hasQuorum, isToHibernate, memberOf, nameIds, sidsOf } from "./ensemble-
 import type { EnsembleView } from "./ensemble-view.ts";
 import type { RecoveryConsent } from "./ensemble-wanted.ts";
 import { isKnown, lastZxidOf } from "./last-zxid.ts";
-import { describeRestore } from "./restore.ts";
+import { describeRestore, recordedVoters } from "./restore.ts";
 
 /** The reason and message of the condition Recovered. */
 export interface RecoveryFact {
@@ -147,7 +147,7 @@ function findUnfitness(
   const unfit = (why: string): RecoveryFact => {
     return { reason: "SurvivorUnfit", message: `${nameIds([survivor])} ${why}` };
   };
-  if (!votersToBe(observed.recorded).includes(survivor)) return unfit("is not a voting member");
+  if (!recordedVoters(observed.recorded).includes(survivor)) return unfit("is not a voting member");
   if (pod?.state !== "running" || report === null) return unfit("does not run or does not answer");
   if (isGivenUp(member) || report.ensembleUid !== observed.recorded.ensembleUid) {
     return unfit("has no complete data of this ensemble");
@@ -164,7 +164,7 @@ function findOthers(
   { observed }: EnsembleView,
   { survivor, zxid }: RecoveryConsent,
 ): RecoveryFact | null {
-  const sids = votersToBe(observed.recorded);
+  const sids = recordedVoters(observed.recorded);
   const able = sids.map((sid) => memberOf(observed, sid)).filter((one) => !isGivenUp(one));
   const others = able.filter(({ sid }) => sid !== survivor);
   // A member that is still reading its volume answers, but does not report yet what is on it.
@@ -205,11 +205,6 @@ function isGivenUp({ claims, report }: ObservedMember): boolean {
     return (report?.diskProblem ?? null) !== null;
   }
   return true;
-}
-
-/** Returns all members that have a vote or may be about to get one. */
-function votersToBe({ sizes, firstSid }: EnsembleView["observed"]["recorded"]): number[] {
-  return sidsOf({ ...sizes, observers: 0 }, firstSid);
 }
 
 function describeOffer(view: EnsembleView, consent: RecoveryConsent): RecoveryFact {

@@ -88,7 +88,7 @@ function votersOf({ observed }: EnsembleView): ObservedMember[] {
   return sids.map((sid) => memberOf(observed, sid));
 }
 
-function recordedVoters({ sizes, firstSid }: Recorded): number[] {
+export function recordedVoters({ sizes, firstSid }: Recorded): number[] {
   return sidsOf({ ...sizes, observers: 0 }, firstSid);
 }
 

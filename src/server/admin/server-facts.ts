@@ -82,14 +82,7 @@ export interface ServerParts {
   readonly metrics: Pick<MetricsService, "metricPairs" | "reset" | "sources">;
 }
 
-export interface ServerFactsOptions {
-  readonly tls: ServerTls;
-  readonly gate: PeerGate;
-  readonly config: ServerConfig;
-  readonly settings: SettingsInForce;
-  readonly sid: bigint;
-  readonly clock: Clock;
-}
+type Options = Pick<ServerFacts, "tls" | "gate" | "config" | "settings" | "sid" | "clock">;
 
 const modes = { leading: "leader", following: "follower", observing: "observer" } as const;
 
@@ -113,7 +106,7 @@ export class ServerFacts {
   #parts: ServerParts | undefined;
   #ports: ListeningPorts = { plainPort: 0, securePort: 0 };
 
-  constructor({ config, settings, sid, clock, tls, gate }: ServerFactsOptions) {
+  constructor({ config, settings, sid, clock, tls, gate }: Options) {
     this.tls = tls;
     this.gate = gate;
     this.config = config;

@@ -14,6 +14,7 @@ import {
   isKeeperRead,
 } from "../../wire/index.ts";
 import type { Acl, Id, JuteReader, SetWatches } from "../../wire/index.ts";
+import { writeMultiHeader } from "../../wire/index.ts";
 import { OPEN_ACL_INDEX } from "../access/acl-table.ts";
 import { isAllowed } from "../access/acl.ts";
 import type { DataTree } from "../data-tree.ts";
@@ -374,12 +375,6 @@ export class ReadService {
 /** Whether ClickHouse Keeper allows this operation in a multiRead although ZooKeeper does not. */
 function isKeeperMultiRead(type: number): boolean {
   return type === OpCode.exists || type === OpCode.getChildren2 || isKeeperRead(type);
-}
-
-function writeMultiHeader(writer: JuteWriter, type: number, done: boolean, err: number): void {
-  writer.writeInt(type);
-  writer.writeBool(done);
-  writer.writeInt(err);
 }
 
 /** Appends the client's identities; of a digest identity, only the user's name. */

@@ -2,7 +2,8 @@
  * The nodes of a quota, as ZooKeeper's clients write them. Below `/zookeeper/quota<path>`, one node
  * has the limits, and another has the usage, which the servers update.
  */
-import { ZkError, type EnsembleClient } from "../../../client/index.ts";
+import type { EnsembleClient } from "../../../client/index.ts";
+import { orNull } from "../../../recipes/index.ts";
 import { formatQuotaFigures, parseQuotaFigures, type QuotaFigures } from "../../../tree/index.ts";
 
 /** The node below which all quotas are. */
@@ -16,7 +17,8 @@ export async function readFigures(
   client: EnsembleClient,
   path: string,
 ): Promise<QuotaFigures | null> {
-  return unlessMissing(async () => parseQuotaFigures((await client.getData(path)).data));
+  const node = await orNull(client.getData(path), "noNode");
+  return node && parseQuotaFigures(node.data);
 }
 
 /** Returns figures for a result: as numbers by name, and as the text of their node. */
@@ -27,14 +29,5 @@ export function describeFigures(figures: QuotaFigures): { readonly text: string 
 
 /** Returns the names of a node's children; null when the node does not exist. */
 export async function childrenOf(client: EnsembleClient, path: string): Promise<string[] | null> {
-  return unlessMissing(async () => (await client.getChildren(path)).children);
-}
-
-async function unlessMissing<T>(read: () => Promise<T>): Promise<T | null> {
-  try {
-    return await read();
-  } catch (error) {
-    if (error instanceof ZkError && error.code === "noNode") return null;
-    throw error;
-  }
+  return (await orNull(client.getChildren(path), "noNode"))?.children ?? null;
 }

@@ -2,10 +2,11 @@
  * Reports what `ensemble status` concludes, the members that are down, and a file whose server
  * would not start. It always runs, and first.
  */
+import { capitalise } from "../../../base/index.ts";
 import { problemOfCause, rankOf, stepFor, type Problem } from "../../status/problems.ts";
 import type { Status } from "../../status/status-result.ts";
 import { UNADDRESSED } from "../absent-servers.ts";
-import { asSentence, error, gap, optional, warning, type Check, type Outcome } from "../check.ts";
+import { error, gap, optional, warning, type Check, type Outcome } from "../check.ts";
 import type { FileFacts, ServerFacts } from "../facts.ts";
 import { FIND_COPIED_ID } from "./ids.ts";
 
@@ -33,7 +34,7 @@ function evaluateEnsemble({
   next: [step = "look at each server"],
 }: Status): Outcome[] {
   if (state !== "down" && state !== "unknown") return [];
-  return [error([], `The ensemble ${reason}`, asSentence(step))];
+  return [error([], `The ensemble ${reason}`, capitalise(step))];
 }
 
 function evaluateFile(file: FileFacts): Outcome[] {
@@ -57,7 +58,7 @@ function evaluateServer(server: ServerFacts, status: Status | null): Outcome[] {
   const member = status?.members.find(({ name }) => name === server.name);
   const [seen, id] = [member?.problem ?? null, member?.id ?? null];
   const cureFor = (problem: Problem): string =>
-    asSentence(stepFor(problem, id === null ? "the server" : `server ${id}`));
+    capitalise(stepFor(problem, id === null ? "the server" : `server ${id}`));
   if (state.kind === "silent") {
     const cure = cureFor(problemOfCause(state.code));
     return [error(server, `Does not answer: ${state.message}`, cure)];

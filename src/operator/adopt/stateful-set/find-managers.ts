@@ -2,9 +2,9 @@
 import { EnsembleError } from "../../../base/index.ts";
 import { POD, keyOf, type KubeObject } from "../../../kube/index.ts";
 import { attempt, type Cluster } from "../../../kube/user/index.ts";
-import { labelsOf } from "../../objects/cluster-reader.ts";
+import { annotationsOf, labelsOf, ownersOf } from "../../objects/cluster-reader.ts";
 import { finding, type Finding } from "../finding.ts";
-import { annotationsOf, ownersOf, podSpec } from "./old-objects.ts";
+import { podSpec } from "./old-objects.ts";
 
 export const PRAVEGA_KIND = "ZookeeperCluster";
 

@@ -1,9 +1,9 @@
 /** Finds what makes the move of a StatefulSet unsafe. */
 import type { KubeObject } from "../../../kube/index.ts";
 import { isYes } from "../../member-settings.ts";
-import { labelsOf } from "../../objects/cluster-reader.ts";
+import { annotationsOf, labelsOf } from "../../objects/cluster-reader.ts";
 import { finding, type Finding } from "../finding.ts";
-import { annotationsOf, isReady, revisionOf, setSpec } from "./old-objects.ts";
+import { isReady, revisionOf, setSpec } from "./old-objects.ts";
 import { ADOPTS, isClaimOf, readEnsembleState } from "./own-objects.ts";
 import type { OldProcess } from "./read-process.ts";
 import { membershipOf, type Survey } from "./survey.ts";

@@ -6,7 +6,7 @@
 import * as v from "valibot";
 import { EnsembleError, isRecord } from "../../../base/index.ts";
 import type { KubeObject } from "../../../kube/index.ts";
-import { annotationsOf } from "./old-objects.ts";
+import { annotationsOf } from "../../objects/cluster-reader.ts";
 
 export const MOVE_RECORD = "ensemble.dev/adoption";
 

@@ -8,11 +8,12 @@ import { CLAIM, KubeError, POD, SERVICE, STATEFUL_SET } from "../../../kube/inde
 import type { KubeObject, PatchStep, ResourceType } from "../../../kube/index.ts";
 import { forwardPort, type Cluster } from "../../../kube/user/index.ts";
 import { SUCCESSOR } from "../../desired/aliases.ts";
+import { annotationsOf } from "../../objects/cluster-reader.ts";
 import { ENSEMBLE } from "../../objects/resources.ts";
 import { MOVE_RECORD, readMove, type Move } from "./move-record.ts";
 import { endWithoutRecord, nextStep, type Goal, type MoveStep } from "./next-step.ts";
 import { helperType, observeMove, variablesOf, type ObservedMove } from "./observe-move.ts";
-import { annotationPath, annotationsOf, isReady, type Variable } from "./old-objects.ts";
+import { annotationPath, isReady, type Variable } from "./old-objects.ts";
 import { manifestOf } from "./own-objects.ts";
 
 export interface MoverOptions {

@@ -13,11 +13,11 @@ import {
 import type { KubeObject, Manifest, ResourceType } from "../../../kube/index.ts";
 import type { Cluster } from "../../../kube/user/index.ts";
 import { successorOf } from "../../desired/aliases.ts";
-import { labelsOf } from "../../objects/cluster-reader.ts";
+import { annotationsOf, labelsOf, ownersOf } from "../../objects/cluster-reader.ts";
 import { ENSEMBLE, ENSEMBLE_UID } from "../../objects/resources.ts";
 import { readMove, type Move } from "./move-record.ts";
 import type { MoveState } from "./next-step.ts";
-import { annotationsOf, isReady, ownersOf, podsOf, revisionOf, setSpec } from "./old-objects.ts";
+import { isReady, podsOf, revisionOf, setSpec } from "./old-objects.ts";
 import type { Variable } from "./old-objects.ts";
 import {
   ADOPTS,

@@ -1,6 +1,8 @@
 /** The fields of other people's Kubernetes objects that a move reads. */
 import type { KubeObject } from "../../../kube/index.ts";
 import type { Labels } from "../../desired/child.ts";
+import { isBeingDeleted, ownersOf } from "../../objects/cluster-reader.ts";
+import { isPodReady } from "../../objects/pod-status.ts";
 
 export interface Variable {
   readonly name: string;
@@ -52,25 +54,11 @@ export interface Selector {
   }[];
 }
 
-interface Owner {
-  readonly uid: string;
-  readonly kind: string;
-  readonly name: string;
-}
-
 export const setSpec = (set: KubeObject): SetSpec => set["spec"] as SetSpec;
 
 export const podSpec = (pod: KubeObject): PodSpec => pod["spec"] as PodSpec;
 
 export const serviceSpec = (service: KubeObject): ServiceSpec => service["spec"] as ServiceSpec;
-
-export function annotationsOf({ metadata }: KubeObject): Labels {
-  return (metadata["annotations"] ?? {}) as Labels;
-}
-
-export function ownersOf({ metadata }: KubeObject): readonly Owner[] {
-  return (metadata["ownerReferences"] ?? []) as readonly Owner[];
-}
 
 /** Returns the JSON pointer to an annotation. */
 export function annotationPath(key: string): string {
@@ -81,12 +69,8 @@ export function podsOf(set: KubeObject, pods: readonly KubeObject[]): KubeObject
   return pods.filter((pod) => ownersOf(pod).some(({ uid }) => uid === set.metadata.uid));
 }
 
-export function isReady({ metadata, status }: KubeObject): boolean {
-  const { conditions = [] } = (status ?? {}) as {
-    readonly conditions?: readonly { readonly type: string; readonly status: string }[];
-  };
-  const isTrue = conditions.some((one) => one.type === "Ready" && one.status === "True");
-  return isTrue && metadata["deletionTimestamp"] === undefined;
+export function isReady(pod: KubeObject): boolean {
+  return isPodReady(pod) && !isBeingDeleted(pod);
 }
 
 /** Returns the revision of the pods to be; null until Kubernetes has seen the last change. */

@@ -5,9 +5,10 @@
 import { posix } from "node:path";
 import type { KubeObject } from "../../../kube/index.ts";
 import { isYes } from "../../member-settings.ts";
+import { ownersOf } from "../../objects/cluster-reader.ts";
 import { finding, type Finding } from "../finding.ts";
 import { PRAVEGA_KIND } from "./find-managers.ts";
-import { ownersOf, podSpec, type PodSpec, type Variable } from "./old-objects.ts";
+import { podSpec, type PodSpec, type Variable } from "./old-objects.ts";
 import type { OldProcess } from "./read-process.ts";
 
 export interface Preparation {

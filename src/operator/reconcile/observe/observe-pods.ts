@@ -6,30 +6,14 @@ import type { KubeObject } from "../../../kube/index.ts";
 import { FOREIGN_VOLUME_EXIT_CODE } from "../../../wire/index.ts";
 import { MEMBER_CONTAINER } from "../../desired/pod-template.ts";
 import { TLS_MOUNT } from "../../desired/tls.ts";
+import { annotationsOf } from "../../objects/cluster-reader.ts";
+import { conditionOf, containerOf, isPodReady, statusOf } from "../../objects/pod-status.ts";
+import type { PodStatus } from "../../objects/pod-status.ts";
 import type { ObservedClaim, ObservedPod, PodTrouble } from "../../plan/ensemble-observed.ts";
 import { growthOf, type GrowthContext } from "../children/volumes.ts";
 import { MOVE } from "../../objects/resources.ts";
 import { readMarks } from "./claim-marks.ts";
-import { isAbandoned, isBeingDeleted, labelsOf } from "../../objects/cluster-reader.ts";
-
-interface PodStatus {
-  readonly phase?: string;
-  readonly podIP?: string;
-  readonly conditions?: readonly {
-    readonly type?: string;
-    readonly status?: string;
-    readonly reason?: string;
-    readonly message?: string;
-  }[];
-  readonly containerStatuses?: readonly ContainerStatus[];
-}
-
-interface ContainerStatus {
-  readonly name?: string;
-  readonly restartCount?: number;
-  readonly state?: ContainerState;
-  readonly lastState?: ContainerState;
-}
+import { isAbandoned, isBeingDeleted, labelsOf, ownersOf } from "../../objects/cluster-reader.ts";
 
 interface Container {
   readonly name?: string;
@@ -37,16 +21,6 @@ interface Container {
   readonly env?: readonly { readonly name?: string }[];
   readonly resources?: { readonly limits?: { readonly memory?: string } };
   readonly ports?: readonly { readonly name?: string; readonly containerPort?: number }[];
-}
-
-interface ContainerState {
-  readonly waiting?: { readonly reason?: string };
-  readonly terminated?: {
-    readonly exitCode?: number;
-    readonly reason?: string;
-    readonly message?: string;
-    readonly finishedAt?: string;
-  };
 }
 
 const IMAGE_REASONS: ReadonlySet<string> = new Set([
@@ -76,8 +50,8 @@ export function observePod(
     isCurrent: labelsOf(pod.metadata)["controller-revision-hash"] === revision,
     hasCertificates: hasCertificates(pod),
     isAbandoned: isAbandoned(pod),
-    isReady: conditionOf(status, "Ready")?.status === "True",
-    restarts: memberStatusOf(status)?.restartCount ?? 0,
+    isReady: isPodReady(pod),
+    restarts: containerOf(status, MEMBER_CONTAINER)?.restartCount ?? 0,
     trouble: troubleOf(status),
   };
 }
@@ -88,14 +62,7 @@ function isOrphan(pod: KubeObject, set: KubeObject | undefined): boolean {
   const owners = ownersOf(pod);
   if (owners.length === 0) return true;
   if (set === undefined || isBeingDeleted(set) || ownersOf(set).length > 0) return false;
-  return owners.includes(set.metadata.uid);
-}
-
-function ownersOf({ metadata }: KubeObject): string[] {
-  const { ownerReferences = [] } = metadata as {
-    readonly ownerReferences?: readonly { readonly uid: string }[];
-  };
-  return ownerReferences.map(({ uid }) => uid);
+  return owners.some(({ uid }) => uid === set.metadata.uid);
 }
 
 /** Returns the IP address of a running pod; null if it has none. */
@@ -112,7 +79,7 @@ export function memberContainerOf(pod: object): Container | undefined {
 
 /** Returns the end of the log of a member's last process, if its pod reports that. */
 export function lastLogOf(pod: KubeObject): string | undefined {
-  return memberStatusOf(statusOf(pod))?.lastState?.terminated?.message;
+  return containerOf(statusOf(pod), MEMBER_CONTAINER)?.lastState?.terminated?.message;
 }
 
 /** Returns the scheduler's explanation for a pod without a node. */
@@ -122,7 +89,7 @@ export function whyUnscheduled(pod: KubeObject): string {
 
 /** Whether the member was killed for memory after `sinceMs`, or earlier and has not run since. */
 export function wasKilledForMemory(pod: KubeObject, sinceMs: number): boolean {
-  const { state, lastState } = memberStatusOf(statusOf(pod)) ?? {};
+  const { state, lastState } = containerOf(statusOf(pod), MEMBER_CONTAINER) ?? {};
   const { reason, finishedAt = "" } = state?.terminated ?? lastState?.terminated ?? {};
   const isRunning = state?.waiting === undefined && state?.terminated === undefined;
   return reason === "OOMKilled" && (!isRunning || Date.parse(finishedAt) >= sinceMs);
@@ -133,13 +100,12 @@ export function observeClaim(claim: KubeObject, context: GrowthContext): Observe
   const { phase } = (claim["status"] ?? {}) as { readonly phase?: string };
   const state = phase === "Bound" ? "bound" : phase === "Lost" ? "lost" : "pending";
   const { name, uid } = claim.metadata;
-  const { annotations } = claim.metadata as { readonly annotations?: Record<string, string> };
   return {
     name,
     uid,
     state: isBeingDeleted(claim) ? "terminating" : state,
     growth: growthOf(claim, context),
-    isToMove: annotations?.[MOVE] === "true",
+    isToMove: annotationsOf(claim)[MOVE] === "true",
     ...readMarks(claim),
   };
 }
@@ -169,22 +135,10 @@ export function observeSet(set: KubeObject): ObservedSet {
   };
 }
 
-function statusOf(pod: KubeObject): PodStatus {
-  return pod["status"] ?? {};
-}
-
-function conditionOf({ conditions = [] }: PodStatus, type: string) {
-  return conditions.find((condition) => condition.type === type);
-}
-
-function memberStatusOf({ containerStatuses = [] }: PodStatus): ContainerStatus | undefined {
-  return containerStatuses.find(({ name }) => name === MEMBER_CONTAINER);
-}
-
 function troubleOf(status: PodStatus): PodTrouble | null {
   const scheduled = conditionOf(status, "PodScheduled");
   if (scheduled?.status === "False" && scheduled.reason === "Unschedulable") return "unschedulable";
-  const { state, lastState } = memberStatusOf(status) ?? {};
+  const { state, lastState } = containerOf(status, MEMBER_CONTAINER) ?? {};
   const { exitCode } = state?.terminated ?? lastState?.terminated ?? {};
   const isRunning = state?.waiting === undefined && state?.terminated === undefined;
   if (exitCode === FOREIGN_VOLUME_EXIT_CODE && !isRunning) return "foreignVolume";

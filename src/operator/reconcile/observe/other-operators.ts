@@ -7,6 +7,7 @@
 import { KubeError, ObservedLease, nameOf } from "../../../kube/index.ts";
 import type { KubeClient, KubeObject, ObjectName } from "../../../kube/index.ts";
 import type { Timers } from "../../../system/index.ts";
+import { annotationsOf } from "../../objects/cluster-reader.ts";
 
 /** Annotation of leases: the operator's namespaces, separated by commas; empty for all. */
 export const NAMESPACES = "ensemble.dev/namespaces";
@@ -42,10 +43,7 @@ export class OtherOperators {
     if (operator === undefined || operator === this.#options.lease) return null;
     const lease = await this.#read(operator);
     if (lease?.last === undefined || lease.hasEnded(lease.last)) return null;
-    const { annotations = {} } = lease.last.lease.metadata as {
-      readonly annotations?: Readonly<Record<string, string>>;
-    };
-    const namespaces = annotations[NAMESPACES] ?? "";
+    const namespaces = annotationsOf(lease.last.lease)[NAMESPACES] ?? "";
     const isItsOwn = namespaces === "" || namespaces.split(",").includes(metadata.namespace ?? "");
     return isItsOwn ? operator : null;
   }

@@ -1,4 +1,5 @@
 /** The Events that report the operator's own actions. */
+import { capitalise } from "../../../base/index.ts";
 import type { EventNote } from "../../../kube/index.ts";
 import type { Ensemble } from "../../api/index.ts";
 import { podName } from "../../desired/member-names.ts";
@@ -20,13 +21,13 @@ export function describeAction(
   const verdict = nameAction(ensemble, action);
   if (verdict === null) return null;
   const [reason, what] = verdict;
-  return { type: "Normal", reason, action: capitalized(action.kind), note: `${what}: ${why}` };
+  return { type: "Normal", reason, action: capitalise(action.kind), note: `${what}: ${why}` };
 }
 
 /** Returns the Event for an action that failed. */
 export function describeFailure({ action }: EnsembleStep, error: Error): EventNote {
   const note = error.message.split("\n")[0] ?? error.message;
-  return { type: "Warning", reason: "ActionFailed", action: capitalized(action.kind), note };
+  return { type: "Warning", reason: "ActionFailed", action: capitalise(action.kind), note };
 }
 
 function nameAction(
@@ -112,8 +113,4 @@ function nameMember(ensemble: Ensemble, sid: number): string {
   const imported = ensemble.status?.importedServers?.find(({ id }) => id === sid);
   if (imported === undefined) return podName(ensemble, sid);
   return `Server ${sid} (${imported.address})`;
-}
-
-function capitalized(kind: string): string {
-  return kind.charAt(0).toUpperCase() + kind.slice(1);
 }
