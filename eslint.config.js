@@ -1,14 +1,12 @@
 // Lint rules: typescript-eslint's strict set with types, and the house rules on top of it.
 // Formatting belongs to Prettier, the arrows between folders to dependency-cruiser, dead code to
-// knip, and what needs a look at comments or file names to test/tidy.test.ts.
+// knip, and headers, markers and the form of file names to test/tidy.test.ts.
 
 import js from "@eslint/js";
 import { defineConfig, globalIgnores } from "eslint/config";
 import regexp from "eslint-plugin-regexp";
 import tseslint from "typescript-eslint";
-
-/** Files that are data in the shape of code: their length says nothing about their difficulty. */
-const TABLES = [];
+import { retiredWords } from "./scripts/lint/retired-words.ts";
 
 /** The pure ring: synchronous state machines and codecs; time and randomness are arguments. */
 const PURE_RING = [
@@ -119,10 +117,12 @@ export default defineConfig(
   tseslint.configs.strictTypeChecked,
   {
     languageOptions: { parserOptions: { projectService: true } },
+    plugins: { house: { rules: { "retired-words": retiredWords } } },
     linterOptions: { reportUnusedDisableDirectives: "error" },
     rules: {
       // House rules.
       eqeqeq: "error",
+      "house/retired-words": "error",
       "max-lines-per-function": ["error", { max: 70, skipBlankLines: true, skipComments: true }],
       "max-params": ["error", 4],
       "no-console": "error",
@@ -225,7 +225,6 @@ export default defineConfig(
   },
   {
     files: ["src/**/*.{ts,tsx}", "bench/**/*.ts"],
-    ignores: TABLES,
     // What explains the code does not count: it must not be a reason to cut a file, or itself.
     rules: { "max-lines": ["error", { max: 375, skipComments: true }] },
   },

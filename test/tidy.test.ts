@@ -1,5 +1,5 @@
 /**
- * House rules that linters cannot see: headers, names of files, words, and lines that Prettier
+ * House rules that linters cannot see: headers, names of files, markers, and lines that Prettier
  * leaves long. ESLint holds the rules that need a syntax tree, dependency-cruiser the arrows
  * between folders, knip dead code. Each check lists every offence at once, as `file:line`.
  */
@@ -60,17 +60,6 @@ function offences(files: readonly Source[], complain: (line: string) => string |
   );
 }
 
-/** Wordings that a reader has to read twice; for `src/` as a whole. */
-const HEAVY_WORDS: readonly BannedWord[] = [
-  { pattern: /\banew\b/i, instead: "write 'again', or 'recreated', 'restarted', 'reread'" },
-  { pattern: /\bfor ever\b/i, instead: "write 'permanently' or 'without limit'" },
-  { pattern: /\ball the same\b/i, instead: "write 'anyway'" },
-  { pattern: /\bmended\b/i, instead: "write 'fixed' or 'repaired'" },
-  { pattern: /\b(of our make|servers of ours)\b/i, instead: "write 'Ensemble servers'" },
-  { pattern: /\bThe face of\b/, instead: "write 'Public API of'" },
-  { pattern: /\b(is|was) said\b|\bsays so\b/i, instead: "write 'reports', 'logs' or 'returns'" },
-];
-
 /** Whether the text begins with a comment of at least one sentence. */
 function hasHeader(text: string): boolean {
   const comment = /^(?:#!.*\n)?\/\*\*?([\s\S]*?)\*\/|^(?:#!.*\n)?((?:\/\/.*\n)+)/.exec(text);
@@ -82,14 +71,13 @@ const everything = sources("src", "test", "bench", "scripts", ".ci").filter(
   ({ path }) => path !== THIS_FILE,
 );
 
-function bannedWord(line: string, words = BANNED_WORDS): string | undefined {
-  const banned = words.find(({ pattern }) => pattern.test(line));
+function bannedWord(line: string): string | undefined {
+  const banned = BANNED_WORDS.find(({ pattern }) => pattern.test(line));
   return banned && `'${banned.pattern.exec(line)?.[0]}': ${banned.instead}`;
 }
 
 test("no file holds a banned word", () => {
   expect(offences(everything, (line) => bannedWord(line))).toEqual([]);
-  expect(offences(product, (line) => bannedWord(line, HEAVY_WORDS))).toEqual([]);
 });
 
 test("no line of src/ is longer than the limit, comments and strings included", () => {

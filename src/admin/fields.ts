@@ -12,7 +12,6 @@ export const codedWarnings = v.optional(
   v.array(v.object({ code: text, message: text, key: v.nullable(text), remark: text })),
 );
 
-/** Returns the warnings of an answer. */
 export function warningsIn(
   coded: v.InferOutput<typeof codedWarnings>,
   messages: readonly string[],

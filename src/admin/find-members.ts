@@ -78,7 +78,7 @@ async function compareByDns(
   return (left, right) => {
     if (formatAddress(left) === formatAddress(right)) return true;
     const [these = [], those = []] = [known.get(left.host), known.get(right.host)];
-    // A name for several servers is none of them.
+    // A name that resolves to several servers identifies no member.
     const isOne = (ips: string[]): boolean => ips.filter((ip) => !ip.includes(":")).length <= 1;
     const isShared = these.some((ip) => those.includes(ip));
     return left.port === right.port && isShared && isOne(these) && isOne(those);

@@ -52,7 +52,7 @@ export interface ServerReport {
   readonly learners: ReadonlyMap<number, bigint>;
   /** Only a leader or a standalone server tells it. */
   readonly dataRoom: DataRoom | null;
-  /** The conditions of alerts that hold; null if the server does not judge itself. */
+  /** The conditions of alerts that hold; null if the server does not evaluate itself. */
   readonly concerns: readonly Concern[] | null;
   /** Only if the caller may read it. */
   readonly config: QuorumConfig | null;

@@ -5,7 +5,6 @@
  * IPv4 form.
  */
 
-/** A range of addresses. */
 interface AddressRange {
   /** 4 or 16 bytes. */
   readonly bytes: readonly number[];

@@ -32,7 +32,7 @@ import { ExitCode, setUsageExitCode } from "./exit-code.ts";
 import type { ServeDeps } from "./shared/serve.ts";
 import { registerShell } from "./shell/command.ts";
 import { registerStatus } from "./status/command.ts";
-import { registerSteering } from "./admin/command.ts";
+import { registerAdminCommands } from "./admin/command.ts";
 import { registerSubtree } from "./subtree/command.ts";
 import { registerUp } from "./up/command.ts";
 import { registerVersion } from "./version/command.ts";
@@ -57,7 +57,7 @@ export function createProgram(deps: ProgramDeps): Command {
   );
   registerServingCommands(program, deps);
   registerStatus(program, deps);
-  registerSteering(program, deps);
+  registerAdminCommands(program, deps);
   registerConsole(program, deps);
   registerDataCommands(program, deps);
   registerAdopt(program, deps);

@@ -14,7 +14,7 @@ import { readNothing } from "./replies.ts";
 import { parseConnectString, type ServerAddress } from "./servers/connect-string.ts";
 import { MemberFollower, type FollowParts } from "./servers/follow-members.ts";
 import { ServerList } from "./servers/server-list.ts";
-import { OutageJudge } from "./session/outage-judge.ts";
+import { OutageDetector } from "./session/outage-detector.ts";
 import { readOnlyFallback } from "./session/read-only-fallback.ts";
 import { wasLostOnItsWay } from "./session/request-failure.ts";
 import { RequestLimit } from "./session/request-limit.ts";
@@ -53,7 +53,7 @@ export class Caller {
   readonly #servers: ServerList;
   readonly #random: Random;
   readonly #limit: RequestLimit;
-  readonly #outages: OutageJudge;
+  readonly #outages: OutageDetector;
   readonly #writer = new JuteWriter();
   readonly #authCalls = new Map<AuthEntry, (failure: ZkError | null) => void>();
   #hasLostServer = false;
@@ -91,7 +91,7 @@ export class Caller {
     const present = (): SessionOptions => ({ ...settings, auth: session.credentials.all });
     const side = { timers, random, transport, options: present };
     this.#limit = new RequestLimit(side);
-    this.#outages = new OutageJudge({
+    this.#outages = new OutageDetector({
       ...side,
       session,
       report: (error) => this.events.failed(error, keepSession),

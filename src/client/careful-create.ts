@@ -1,5 +1,5 @@
 /**
- * Creates of which nothing is left to chance. With `parents`, missing parents are created. With
+ * Implements two options of `create`. With `parents`, missing parents are created. With
  * `protected`, the name begins with a mark of its own. If the connection is lost before the reply,
  * the node is looked for under this mark, and created again only if it is not there. If the caller
  * gives up, the node is deleted in the background. (Curator calls this protection.)

@@ -11,7 +11,7 @@ import { ZkError } from "./zk-error.ts";
  */
 export type FailureKind = "passing" | "renewal" | "lasting";
 
-/** Judges anything that was thrown. Nothing passes for a client that has ended. */
+/** Classifies anything that was thrown. No failure is transient once the client has ended. */
 export function failureKind(client: { readonly hasEnded: boolean }, error: unknown): FailureKind {
   if (client.hasEnded || !(error instanceof ZkError)) return "lasting";
   if (error.retriable) return "passing";

@@ -1,6 +1,5 @@
 /** Names each variable that has no effect, and refuses those that would protect the server. */
-import type { ConfigWarning } from "../config/index.ts";
-import { generalWarning, parseProperties } from "../config/index.ts";
+import { generalWarning, parseProperties, type ConfigWarning } from "../config/index.ts";
 import type { ChosenImage } from "./choose-image.ts";
 import { wrongVariable, type Draft } from "./draft.ts";
 

@@ -8,10 +8,10 @@ import { EnsembleError } from "../base/index.ts";
 import { VERSION_FOLDER } from "../storage/index.ts";
 import { readTextIfExists } from "../system/files/index.ts";
 import { findMount, parseMounts, type Environment } from "../system/index.ts";
-import { imageVariables } from "./image-variables.ts";
 import { bitnami } from "./bitnami.ts";
 import { confluent } from "./confluent.ts";
 import type { ImageVariables } from "./draft.ts";
+import { imageVariables } from "./image-variables.ts";
 import type { Image, ImageName, Places } from "./image.ts";
 import { official } from "./official.ts";
 

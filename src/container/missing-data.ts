@@ -56,9 +56,9 @@ async function findMissingLog(config: ServerConfig, root: string): Promise<strin
   const consent = join(dataDir, "initialize");
   if (existsSync(consent)) return null;
   const problem = `'${dataDir}' has snapshots, but their transaction log is not in '${dataLogDir}'`;
-  const lost = (cure: string): Error =>
+  const lost = (fix: string): Error =>
     refusal(
-      `${problem}. ${cure}. If it is lost, create the file '${consent}' to go on without the ` +
+      `${problem}. ${fix}. If it is lost, create the file '${consent}' to go on without the ` +
         "writes since the last snapshot",
     );
   if (await hasLostLog(config)) throw lost("Mount its volume");

@@ -190,7 +190,7 @@ function isInUse(dataDir: string): boolean {
   if (!existsSync(join(dataDir, LOCK_GUARD_NAME))) return false;
   try {
     if (serverOnFolder(dataDir) !== null) return true;
-    // A server in another container shows only by its lock.
+    // A server in another container can only be detected by its lock.
     lockFolder(dataDir, basename(LOCK_GUARD_NAME, ".guard")).release();
     return false;
   } catch (error) {

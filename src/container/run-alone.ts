@@ -157,7 +157,7 @@ async function readStoredMembers({ dataDir, dataLogDir, diskEncryption }: Server
   return { members: parseMembership(text), snapshotZxid: state?.snapshotZxid, restoredZxid };
 }
 
-/** The server meets the same damage, and knows the cure. */
+/** The server meets the same damage, and knows the fix. */
 function leaveToServer(error: unknown): null {
   if (error instanceof StorageError) return null;
   throw error;

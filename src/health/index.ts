@@ -1,5 +1,5 @@
-/** Public API of `health/`: the one judgement that alerts, commands and conditions share. */
-export { judgeMember, type Concern, type Past } from "./judge-member.ts";
-export { JUDGEMENTS, describeCure, judgementOf, type AlertName } from "./judgements.ts";
+/** Public API of `health/`: the one evaluation that alerts, commands and conditions share. */
+export { evaluateHealth, type Concern, type Past } from "./evaluate-health.ts";
+export { ALERT_CATALOG, describeFix, findAlertEntry, type AlertName } from "./alert-catalog.ts";
 export { LIMITS } from "./limits.ts";
 export type { Vitals } from "./vitals.ts";

@@ -1,4 +1,4 @@
-/** The limits between well and unwell. The rules for Prometheus and `judgeMember` both use them. */
+/** The thresholds of health. The rules for Prometheus and `evaluateHealth` both use them. */
 
 export const LIMITS = {
   newLeaders: { count: 3, minutes: 30 },

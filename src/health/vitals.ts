@@ -1,4 +1,4 @@
-/** The figures by which a member is judged. An absent figure is unknown, and raises nothing. */
+/** The figures by which a member is evaluated. An absent figure is unknown, and raises nothing. */
 
 export interface Vitals {
   /** By a monotonic clock. */

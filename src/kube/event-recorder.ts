@@ -48,7 +48,6 @@ export interface EventSubject {
   readonly uid: string;
 }
 
-/** The description of an event. */
 export interface EventNote {
   readonly type: "Normal" | "Warning";
   /** The reason, in one CamelCase word. */

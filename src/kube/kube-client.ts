@@ -41,7 +41,6 @@ export interface ObjectList {
   readonly resourceVersion: string;
 }
 
-/** How to apply. */
 export interface ApplyOptions {
   /** The owner of the manifest's fields after the call. */
   readonly fieldManager: string;
@@ -64,7 +63,6 @@ export interface DeleteOptions {
   readonly propagation?: "Background" | "Foreground" | "Orphan";
 }
 
-/** How to watch. */
 export interface WatchOptions {
   readonly resourceVersion: string;
   /** The time after which the server ends the stream. */

@@ -20,7 +20,6 @@ const TOKEN_MS_MAX = 60_000;
 /** After two missed probes the connection is known to be dead. */
 const KEEP_ALIVE_PROBE_MS = 30_000;
 
-/** One request. */
 export interface KubeRequest {
   readonly method: "GET" | "POST" | "PUT" | "PATCH" | "DELETE";
   /** The path with its query. */

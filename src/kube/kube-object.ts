@@ -45,7 +45,6 @@ export function collectionPath(type: ResourceType, namespace?: string): string {
   return `${root}${scope}/${type.plural}`;
 }
 
-/** Returns the path of one object. */
 export function objectPath(type: ResourceType, name: ObjectName): string {
   return `${collectionPath(type, name.namespace)}/${encodeURIComponent(name.name)}`;
 }

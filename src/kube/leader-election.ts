@@ -23,7 +23,6 @@ const RENEW_DEADLINE_MS = 10_000;
 
 const RETRY_MS = 2_000;
 
-/** Dependencies of an election. */
 export interface LeaderElectionDependencies {
   /** With a time-out well below the deadline of 10 s, so that one lost call costs no leadership. */
   readonly client: KubeClient;

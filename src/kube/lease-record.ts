@@ -24,7 +24,6 @@ export interface LeaseRecord {
   readonly transitions: number;
 }
 
-/** Reads a lease. */
 export function parseLease(lease: KubeObject): LeaseRecord {
   const spec = lease["spec"];
   const fields = (typeof spec === "object" && spec !== null ? spec : {}) as Record<string, unknown>;

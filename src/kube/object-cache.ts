@@ -68,7 +68,6 @@ export class ObjectCache implements Freshness {
     return reflector?.store.get(keyOf(name));
   }
 
-  /** Returns all objects of a type. */
   all(type: ResourceType): KubeObject[] {
     return [...this.#of(type).values()].flatMap((reflector) => reflector.store.all());
   }

@@ -40,7 +40,6 @@ const INACTIVITY_MS = 150_000;
 /** Failures in a row without any event, after which the version itself may be the cause. */
 const FAILURES_BEFORE_LIST = 5;
 
-/** Dependencies of a reflector. */
 export interface ReflectorDependencies {
   readonly client: KubeClient;
   readonly timers: Timers;

@@ -10,7 +10,6 @@ import { assert, type Random, type Logger } from "../base/index.ts";
 import { backoffMs, type BackoffRange, type Timers } from "../system/index.ts";
 import { KubeError } from "./kube-error.ts";
 
-/** The result of a run of work. */
 export interface WorkResult {
   /** Run again after this time, even if nothing happens. */
   readonly requeueAfterMs?: number;
@@ -27,7 +26,6 @@ export interface WorkQueueObserver {
   ended(tookMs: number, outcome: WorkOutcome): void;
 }
 
-/** Dependencies of a queue. */
 export interface WorkQueueDependencies {
   readonly timers: Timers;
   readonly random: Random;
@@ -35,7 +33,6 @@ export interface WorkQueueDependencies {
   readonly observer?: WorkQueueObserver;
 }
 
-/** A run of work. */
 interface Run {
   readonly startedMs: number;
   readonly ended: Promise<void>;

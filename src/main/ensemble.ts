@@ -47,7 +47,6 @@ const servingCommands = new Set([
 const FLUSH_MS_MAX = 1000;
 
 const streams = new StandardStreams(process.stdout, process.stderr);
-/** The name of the command that runs. */
 let commandName = "";
 let isServing = false;
 let exitCode = 0;

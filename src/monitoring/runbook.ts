@@ -13,14 +13,14 @@ export interface Runbook extends Pick<
 }
 
 /** The known facts about the reader's ensemble. */
-export interface Whereabouts {
+export interface RunbookContext {
   /** Unless set, the runbook has the commands for both places. */
   readonly place?: Place;
   /** Values of variables, by name. */
   readonly values?: Readonly<Record<string, string | undefined>>;
 }
 
-export function buildRunbook(alert: Alert, { place, values = {} }: Whereabouts = {}): Runbook {
+export function buildRunbook(alert: Alert, { place, values = {} }: RunbookContext = {}): Runbook {
   const { name, severity, condition, minutes, meaning, impact, pages } = alert;
   // The operator runs only on Kubernetes.
   const at = alert.source === "operator" ? undefined : place;

@@ -19,13 +19,12 @@ import { TextServer, probePage, type TextPages } from "../system/http/index.ts";
 import { systemTimers } from "../system/index.ts";
 import { BackupController } from "./backup/index.ts";
 import type { MemberAccess } from "./members/member-access.ts";
+import { ENSEMBLE } from "./objects/resources.ts";
 import { OperatorError } from "./operator-error.ts";
 import { Controller, WORKERS_MAX } from "./reconcile/controller.ts";
 import { NAMESPACES } from "./reconcile/observe/other-operators.ts";
-import { ENSEMBLE } from "./objects/resources.ts";
 import { addConditionMetric } from "./reconcile/status/condition-metric.ts";
 
-/** The settings of an operator. */
 export interface OperatorProcessOptions {
   /** The address and credentials of the API server. */
   readonly access: KubeAccess;
@@ -56,7 +55,6 @@ const CONTROLLER = "ensemble.dev/operator";
 /** A lost request must not cost the lead, which ends after 10 s without a renewal. */
 const LEASE_REQUEST_MS = 5_000;
 
-/** A running operator. */
 export class OperatorProcess {
   readonly #options: OperatorProcessOptions;
   readonly #connection: KubeConnection;

@@ -1,6 +1,5 @@
 /** Nodes that a recipe cannot use. The program is told of each once. */
-import { ZkError } from "../client/index.ts";
-import type { DataAndStat, EnsembleClient } from "../client/index.ts";
+import { ZkError, type DataAndStat, type EnsembleClient } from "../client/index.ts";
 import { joinPath } from "../wire/index.ts";
 import { catchUp, childrenOf } from "./nodes.ts";
 import { inAnySession, isRefusal, orNull, requestOptions, unlessAborted } from "./retry.ts";

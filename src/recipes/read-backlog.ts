@@ -15,7 +15,6 @@ interface Entry {
   readonly batch: number;
 }
 
-/** A backlog of reads. */
 export class ReadBacklog {
   readonly #readOne: ReadOne;
   readonly #waiting = new Map<string, Entry>();

@@ -61,7 +61,6 @@ export interface StartServerOptions {
   readonly stagedRestore?: (() => StagedRestore | null) | undefined;
 }
 
-/** A running server. */
 export interface RunningServer {
   /** The port for clients; 0 when there is none. */
   readonly clientPort: number;

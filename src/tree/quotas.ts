@@ -26,7 +26,6 @@ export interface QuotaNodes {
   rewrite(node: ZNode, data: Buffer): void;
 }
 
-/** The quotas of one tree. */
 export class Quotas {
   readonly #tree: QuotaNodes;
   readonly #paths = new Set<string>();

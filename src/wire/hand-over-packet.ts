@@ -33,18 +33,20 @@ export function decodeHandOver(data: Buffer | null): HandOverNotice {
   return { target, voters: reader.readVector((each) => each.readLong(), 8) ?? [] };
 }
 
-const HANDICAPS = ["unreachable", "other-data", "disk-full"] as const;
+const INELIGIBILITIES = ["unreachable", "other-data", "disk-full"] as const;
 
 /** Why a server should not lead. With a full disk, it cannot follow a new leader either. */
-export type Handicap = (typeof HANDICAPS)[number];
+export type Ineligibility = (typeof INELIGIBILITIES)[number];
 
 /** Encodes the body of a learner's HOLD: null if the learner could lead, else one byte. */
-export function encodeHoldAnswer(handicap: Handicap | undefined): Buffer | null {
-  return handicap === undefined ? null : Buffer.from([1 + HANDICAPS.indexOf(handicap)]);
+export function encodeHoldAnswer(ineligibility: Ineligibility | undefined): Buffer | null {
+  return ineligibility === undefined
+    ? null
+    : Buffer.from([1 + INELIGIBILITIES.indexOf(ineligibility)]);
 }
 
-/** A handicap that only a later version knows also keeps the sender from leading. */
-export function decodeHoldAnswer(data: Buffer | null): Handicap | undefined {
+/** An ineligibility that only a later version knows also keeps the sender from leading. */
+export function decodeHoldAnswer(data: Buffer | null): Ineligibility | undefined {
   const code = data?.[0];
-  return code === undefined ? undefined : (HANDICAPS[code - 1] ?? "unreachable");
+  return code === undefined ? undefined : (INELIGIBILITIES[code - 1] ?? "unreachable");
 }

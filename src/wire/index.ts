@@ -9,7 +9,7 @@ export {
   decodeHoldAnswer,
   encodeHandOver,
   encodeHoldAnswer,
-  type Handicap,
+  type Ineligibility,
 } from "./hand-over-packet.ts";
 export { JuteReader } from "./jute-reader.ts";
 export { JuteWriter } from "./jute-writer.ts";

@@ -26,7 +26,6 @@ export type CreateOp =
   | typeof OpCode.createContainer
   | typeof OpCode.createTTL;
 
-/** One operation of a multi. */
 export type MultiOp =
   | { readonly type: CreateOp; readonly request: CreateRequest }
   | { readonly type: typeof OpCode.delete; readonly request: PathVersionRequest }

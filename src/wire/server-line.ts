@@ -20,7 +20,6 @@ export interface PeerAddress {
   readonly host: string;
   /** Port on which a leader accepts connections from its learners. */
   readonly quorumPort: number;
-  /** Port for leader election. */
   readonly electionPort: number;
 }
 

@@ -130,7 +130,6 @@ export const DIGEST_BYTES = 12;
 /** Bytes of the record of an `ErrorTxn`. */
 export const ERROR_BYTES = 4;
 
-/** A decoded payload. */
 export interface DecodedTxn {
   readonly header: TxnHeader;
   readonly txn: Txn;

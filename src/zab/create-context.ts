@@ -54,7 +54,7 @@ export function createContext(options: PeerOptions, outbox: Outbox): PeerContext
     newHistoryId: options.newHistoryId,
     rejection: undefined,
     isReachable: true,
-    findHandicap: () => undefined,
+    findIneligibility: () => undefined,
     renewals: new RenewalPace(),
     nowMs: 0,
   };

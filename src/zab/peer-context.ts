@@ -3,7 +3,7 @@
  * The peer owns it; the current role (election, leader, learner) works on it.
  */
 import { assert, type Logger } from "../base/index.ts";
-import type { Handicap, LinkPacket, Run, VolumeRecord } from "../wire/index.ts";
+import type { Ineligibility, LinkPacket, Run, VolumeRecord } from "../wire/index.ts";
 import type { Configurations } from "./configurations.ts";
 import type { Candidate } from "./election/vote.ts";
 import type { MasterRotation } from "./following/master-rotation.ts";
@@ -51,7 +51,7 @@ export interface PeerContext {
   /** Whether learners can connect to this server. */
   isReachable: boolean;
   /** Returns why this server should not be given the lead, as far as its disk and its tree go. */
-  findHandicap: () => Handicap | undefined;
+  findIneligibility: () => Ineligibility | undefined;
   /** Limits how often this server, as a leader, steps down for a server of a later epoch. */
   readonly renewals: RenewalPace;
   /** Time of the current input. */

@@ -181,8 +181,8 @@ export class Peer {
   }
 
   /** Sets how to ask the driver whether its disk or its tree make this server unfit to lead. */
-  set findHandicap(find: PeerContext["findHandicap"]) {
-    this.#context.findHandicap = find;
+  set findIneligibility(find: PeerContext["findIneligibility"]) {
+    this.#context.findIneligibility = find;
   }
 
   /** Advances the time; call at least every few tens of milliseconds. */

@@ -120,7 +120,7 @@ test.each([
   ],
   ["locks", round(101), "**behind** ZK"],
   ["paced", round(50, { p99Ms: 101 }), "**behind** ZK"],
-])("the overview judges %s, case %#", (name, ours, verdict) => {
+])("the overview evaluates %s, case %#", (name, ours, verdict) => {
   expect(buildOverview([result([ours], undefined, rowNamed(name))])[1]!.at(-1)).toBe(verdict);
 });
 

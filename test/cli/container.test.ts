@@ -345,7 +345,7 @@ describe("running alone", () => {
     expect((await prepare({})).like).toBe("bitnami/zookeeper");
   });
 
-  test("is judged by the members after a reconfiguration", async () => {
+  test("is evaluated by the members after a reconfiguration", async () => {
     const { put, prepare } = used("", 2);
     put("data/version-2/activeConfig", `${MEMBERS}100000002`);
     await prepare({ ZOO_SERVERS: ITSELF, ZOO_STANDALONE_ENABLED: "false" });

@@ -1,6 +1,6 @@
 /** The console's clients and settings on Apache ZooKeeper: by words, and by its admin server. */
 import { expect, onTestFinished, test } from "vitest";
-import { registerSteering } from "../../src/cli/admin/command.ts";
+import { registerAdminCommands } from "../../src/cli/admin/command.ts";
 import { formatHex } from "../../src/wire/index.ts";
 import { runCommands } from "../cli/support/run-commands.ts";
 import { ConsoleProcess } from "../integration/console/support/console-process.ts";
@@ -65,7 +65,8 @@ await describeWithPeers("The console's clients on ZooKeeper", [installApacheZooK
       });
       await expect(site.call("endSession", { session })).rejects.toThrow("Only the admin port of");
       const servers = ["-s", group.connectString(), "-t", "20000", ...flags];
-      const run = (...line: string[]) => runCommands([registerSteering], [...line, ...servers]);
+      const run = (...line: string[]) =>
+        runCommands([registerAdminCommands], [...line, ...servers]);
       const listed = await run("sessions", "app/lock", "--json");
       expect(JSON.parse(listed.lines.join())).toMatchObject({ sessions: [row], isComplete: true });
       for (const line of [["end-session", session], ["transfer-leader"]]) {

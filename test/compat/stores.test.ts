@@ -181,9 +181,9 @@ await describeWithPeers("Key and trust stores", peers, () => {
     const authority = "ca -config ca.cnf -cert ca.crt -keyfile ca.key";
     await openssl(`${authority} -gencrl -crldays 1 -crlexts more ${signing} -out lists`);
     const lists = readRevocationLists({ key: "", file: "", line: 1, location: file("lists") });
-    const judge = (name: string) =>
+    const evaluate = (name: string) =>
       listProblem(certificate(name), certificate("ca.crt"), lists, Date.now());
-    expect(judge("200.crt")).toBe("a certificate is revoked");
-    expect(judge("201.crt")).toEqual(problem && expect.stringContaining(problem));
+    expect(evaluate("200.crt")).toBe("a certificate is revoked");
+    expect(evaluate("201.crt")).toEqual(problem && expect.stringContaining(problem));
   });
 });

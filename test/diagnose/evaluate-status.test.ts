@@ -207,7 +207,7 @@ test("other data is blamed on a follower, but on the leader if all followers dif
   expect(both.problems).toEqual(["otherData", null, null]);
 });
 
-test("ZooKeeper's servers are judged by their metrics", () => {
+test("ZooKeeper's servers are evaluated by their metrics", () => {
   const withMetrics = (text: string) => {
     const monitor = { ok: true, value: parseMntr(text) } as const;
     return evaluate([], { ...answers(1, "standalone"), monitor });

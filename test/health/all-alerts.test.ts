@@ -10,7 +10,7 @@ import { evaluate } from "../../src/diagnose/doctor/evaluate.ts";
 import { askArchiver } from "../../src/diagnose/status/ask-archiver.ts";
 import { evaluateStatus } from "../../src/diagnose/status/evaluate-status.ts";
 import type { Probe } from "../../src/diagnose/status/gather-status.ts";
-import { JUDGEMENTS, judgeMember, type Past, type Vitals } from "../../src/health/index.ts";
+import { ALERT_CATALOG, evaluateHealth, type Past, type Vitals } from "../../src/health/index.ts";
 import { ALERTS } from "../../src/monitoring/alert-table.ts";
 import { buildCondition } from "../../src/operator/index.ts";
 import type { ClusterState } from "../../src/operator/inspect/cluster-state.ts";
@@ -36,7 +36,7 @@ const statusOf = (...probes: Probe[]) => evaluateStatus({ config, probes }, "doc
 
 /** Returns the status while server 1 has these figures. */
 function statusWith(now: Partial<Vitals>, past?: Past) {
-  const lines = judgeMember({ ...healthy, ...now }, past).map(({ alert, isFault, message }) => {
+  const lines = evaluateHealth({ ...healthy, ...now }, past).map(({ alert, isFault, message }) => {
     return `Alert: ${alert} ${isFault ? "fault" : "warning"}: ${message}`;
   });
   return statusOf(follows(1, ...lines), follows(2), leads([1, 2]));
@@ -155,16 +155,16 @@ function stepInCluster(changes: Partial<ClusterState>): string | null {
   return chooseNextStep(state, [], { steps: [], wallMs: Date.parse(context.now) });
 }
 
-test("every alert has a judgement, and a case here", () => {
+test("every alert is in the catalog, and a case here", () => {
   const cases = {
     member: ON_A_MEMBER,
     status: AMONG_MEMBERS,
     cluster: IN_A_CLUSTER,
     archiver: OF_AN_ARCHIVER,
   };
-  const lacking = ALERTS.filter(({ name }) => !(name in cases[JUDGEMENTS[name].seenBy]));
+  const lacking = ALERTS.filter(({ name }) => !(name in cases[ALERT_CATALOG[name].seenBy]));
   expect(lacking.map(({ name }) => name)).toEqual([]);
-  expect(Object.keys(JUDGEMENTS)).toEqual(ALERTS.map(({ name }) => name));
+  expect(Object.keys(ALERT_CATALOG)).toEqual(ALERTS.map(({ name }) => name));
 });
 
 test("figures just inside all limits leave nothing to do", async () => {

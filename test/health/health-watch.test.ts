@@ -1,4 +1,4 @@
-/** A server's judgement of itself over time. */
+/** A server's evaluation of itself over time. */
 import { expect, test } from "vitest";
 import type { Vitals } from "../../src/health/index.ts";
 import { HealthWatch } from "../../src/server/health/index.ts";

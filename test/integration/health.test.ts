@@ -47,7 +47,7 @@ test("a host at its limit of connections cannot tell, and later hears of the ref
     .toContain("ensemble runbook EnsembleConnectionsRefused");
 });
 
-test("doctor and inspect lead from a damaged log to its cure", async () => {
+test("doctor and inspect lead from a damaged log to its fix", async () => {
   const ensemble = await start(1);
   const client = await ensemble.client();
   await client.create("/first", "valuable");

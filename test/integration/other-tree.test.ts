@@ -52,23 +52,23 @@ async function prepare(settings = {}) {
     expect(readdirSync(path.join(folder, name))).toContainEqual(expect.stringMatching(/^log\./u));
     expect([...reports(1), ...reports(2)]).toEqual([]);
   };
-  const whenJudged = (problem: string) =>
+  const whenEvaluated = (problem: string) =>
     expect
       .poll(() => statusOf(ensemble.connectString()), PATIENCE)
       .toMatchObject({
         state: "degraded",
         members: [{ problem: null }, { problem: null }, { problem }],
       });
-  return { whenJudged, ensemble, folder, start, read, figure, reports, whenRepaired };
+  return { whenEvaluated, ensemble, folder, start, read, figure, reports, whenRepaired };
 }
 
 describe("A server with another tree", () => {
   test("sets it aside before any write, and has the right one after a restart too", async () => {
-    const { ensemble, start, read, whenRepaired, whenJudged } = await prepare();
+    const { ensemble, start, read, whenRepaired, whenEvaluated } = await prepare();
     await start(1, 2);
     await ensemble.startServer(3);
     await whenRepaired();
-    await whenJudged("hadOtherData");
+    await whenEvaluated("hadOtherData");
     await ensemble.kill(3);
     await start(3);
     expect(await read(3)).toBe(RIGHT);
@@ -88,14 +88,14 @@ describe("A server with another tree", () => {
   });
 
   test("only reports it with ensemble.resyncOnMismatch=false", async () => {
-    const { ensemble, folder, start, read, figure, reports, whenJudged } = await prepare({
+    const { ensemble, folder, start, read, figure, reports, whenEvaluated } = await prepare({
       "ensemble.resyncOnMismatch": false,
     });
     await start(1, 2);
     await start(3);
     await expect.poll(() => figure(3, "digest_mismatches_count"), PATIENCE).toBeGreaterThan(1);
     expect(await read(3)).toBe(WRONG);
-    await whenJudged("otherData");
+    await whenEvaluated("otherData");
     const move = new CommandRun(
       folder,
       "transfer-leader",

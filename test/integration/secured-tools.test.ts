@@ -65,7 +65,7 @@ async function look(tools: Tools): Promise<void> {
     const top = await tools.run(`top --once --json ${access} ${PATIENT}${more}`);
     expect(JSON.parse(top), more).toMatchObject({ unknown: [] });
   }
-  // A busy machine may have slow disks, so the test asks what they see, not how they judge it.
+  // A busy machine may have slow disks, so the test asks what they see, not how they rate it.
   const seenBy = async (line: string): Promise<unknown> => {
     const run = tools.start(`${line} --json ${PATIENT}`);
     await run.exit;
@@ -170,7 +170,7 @@ async function administer(tools: Tools): Promise<void> {
   await page.stop();
 }
 
-async function steer(tools: Tools): Promise<void> {
+async function runAdminCommands(tools: Tools): Promise<void> {
   const { site } = tools;
   const access = `${tools.access} ${PATIENT}`;
   await site.whenServing();
@@ -218,7 +218,7 @@ test("an ensemble without findings keeps all its tools", async () => {
   await useNodes(tools);
   await backUp(tools);
   await administer(tools);
-  await steer(tools);
+  await runAdminCommands(tools);
   await site.stop();
   await useFiles(tools);
 

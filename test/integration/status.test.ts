@@ -8,7 +8,7 @@ import { askServer } from "../../src/admin/ask-word.ts";
 import { explainNoServer } from "../../src/admin/connect-once.ts";
 import { findMembers } from "../../src/admin/find-members.ts";
 import type { Members } from "../../src/admin/member.ts";
-import { registerSteering } from "../../src/cli/admin/command.ts";
+import { registerAdminCommands } from "../../src/cli/admin/command.ts";
 import { ZkError } from "../../src/client/index.ts";
 import type { Load } from "../../src/diagnose/load/load-result.ts";
 import { evaluateStatus } from "../../src/diagnose/status/evaluate-status.ts";
@@ -65,9 +65,9 @@ function run(command: string, id: number, ...flags: string[]): CommandRun {
   return new CommandRun(".", command, "-s", ensemble.connectString([id]), "-t", "30000", ...flags);
 }
 
-function steer(command: string, ...words: string[]) {
+function administer(command: string, ...words: string[]) {
   const servers = ["-s", ensemble.connectString([1]), "-t", "30000"];
-  return runCommands([registerSteering], [command, ...servers, ...words]);
+  return runCommands([registerAdminCommands], [command, ...servers, ...words]);
 }
 
 async function statusNow(options = patient) {
@@ -175,24 +175,24 @@ test("sessions finds the holder of a node, and end-session frees the node", asyn
   await holder!.create("/held", "", { mode: "ephemeral" });
   const id = formatHex(holder!.sessionId);
   const row = new RegExp(`^${id} +127\\S+ +3 .* digest:eve\\\\u\\{202e\\}$`, "u");
-  expect(await steer("sessions", "/held")).toMatchObject({
+  expect(await administer("sessions", "/held")).toMatchObject({
     lines: [expect.stringMatching(/^SESSION /u), expect.stringMatching(row)],
     remarks: [expect.stringMatching(/^Listed 1 of \d+$/u)],
     exitCode: 0,
   });
-  const first = await steer("sessions", "--json", "--sort", "ephemerals", "--limit", "1");
+  const first = await administer("sessions", "--json", "--sort", "ephemerals", "--limit", "1");
   expect(JSON.parse(first.lines.join())).toMatchObject({ sessions: [{ id }], isComplete: true });
   const nodes = `the session ${id}, with 1 ephemeral node`;
-  expect((await steer("end-session", "--dry-run", id)).lines).toEqual([
+  expect((await administer("end-session", "--dry-run", id)).lines).toEqual([
     "/held",
     `Would end ${nodes}`,
   ]);
   expect(await holder!.exists("/held")).not.toBeNull();
-  expect((await steer("end-session", id)).lines).toEqual(["/held", `Ended ${nodes}`]);
+  expect((await administer("end-session", id)).lines).toEqual(["/held", `Ended ${nodes}`]);
   await other!.sync("/");
   expect(await other!.exists("/held")).toBeNull();
-  expect((await steer("end-session", "0x2a")).error).toMatchObject({ exitCode: 3 });
-  expect((await steer("end-session", "42")).error).toMatchObject({ exitCode: 2 });
+  expect((await administer("end-session", "0x2a")).error).toMatchObject({ exitCode: 3 });
+  expect((await administer("end-session", "42")).error).toMatchObject({ exitCode: 2 });
 });
 
 test("transfer-leader moves the leadership, with a login where the root needs one", async () => {
@@ -204,13 +204,14 @@ test("transfer-leader moves the leadership, with a login where the root needs on
     await client.close();
   });
   const [leader, [target]] = [await ensemble.whenLed(), await ensemble.followers()];
-  expect((await steer("transfer-leader")).error).toMatchObject({
+  expect((await administer("transfer-leader")).error).toMatchObject({
     exitCode: 6,
     message: expect.stringContaining("The command needs every permission on the root node"),
   });
   const file = join(temporaryFolder(), "ada.auth");
   await appendFile(file, "digest:ada:blue\n");
-  const moveTo = (id: unknown) => steer("transfer-leader", "--auth-file", file, "--to", String(id));
+  const moveTo = (id: unknown) =>
+    administer("transfer-leader", "--auth-file", file, "--to", String(id));
   expect((await moveTo(9)).error).toMatchObject({ exitCode: 3 });
   expect((await moveTo(leader)).lines).toEqual([`Server ${leader} leads already`]);
   expect((await moveTo(target)).lines.join()).toContain(`Server ${target} leads now`);
@@ -275,7 +276,7 @@ test("sessions does not call a search complete if it cannot see ephemeral nodes"
   const alone = await TestEnsemble.start(1, { "4lw.commands.whitelist": "srvr,cons" });
   onTestFinished(() => alone.dispose());
   const line = ["sessions", "/held", "--json", "-s", alone.connectString(), "-t", "20000"];
-  const { lines, exitCode } = await runCommands([registerSteering], line);
+  const { lines, exitCode } = await runCommands([registerAdminCommands], line);
   expect(JSON.parse(lines.join())).toMatchObject({ sessions: [], isComplete: false });
   expect(lines.join()).toContain("Ephemeral nodes are unknown");
   expect(exitCode).toBe(1);

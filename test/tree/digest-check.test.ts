@@ -56,8 +56,8 @@ class WrappingLeader {
     }
     if (this.#applied === last) this.#digest = this.tree.digest;
     const header = { clientId: 1n, cxid: 0, zxid: last + 1n, timeMs: 0 };
-    const wishes = kind === "multi" ? PARENTS.map((one) => ["create", one] as const) : [];
-    const txns = [...wishes, [kind, parent] as const].map(([what, path]) => {
+    const creates = kind === "multi" ? PARENTS.map((one) => ["create", one] as const) : [];
+    const txns = [...creates, [kind, parent] as const].map(([what, path]) => {
       const { cversion, pzxid } = this.#records.get(path) ?? this.tree.getNode(path)!;
       const part = this.#partOf(what, path, cversion);
       const before = this.tree.digest + this.#errorOf(path);

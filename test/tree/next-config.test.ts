@@ -9,14 +9,14 @@ const line = (sid: number, rest = `:participant;0.0.0.0:${sid}3`): string =>
 const text = (...lines: string[]): string => [...lines, "version=5"].join("\n");
 const majority = text(line(1), line(2), line(3));
 
-interface Wish extends Partial<ReconfigRequest> {
+interface Change extends Partial<ReconfigRequest> {
   readonly from?: string;
   readonly votersMin?: number;
 }
 
 /** Returns the text of the next configuration, or the error code. */
-function next({ from = majority, votersMin = 2, ...wish }: Wish): string | number {
-  const request = { joining: null, leaving: null, newMembers: null, fromVersion: -1n, ...wish };
+function next({ from = majority, votersMin = 2, ...change }: Change): string | number {
+  const request = { joining: null, leaving: null, newMembers: null, fromVersion: -1n, ...change };
   const current = parseQuorumConfig(from);
   const made = nextConfig(request, { current, version: 0x100000007n, votersMin });
   return typeof made === "number" ? made : formatQuorumConfig(made);
@@ -60,8 +60,8 @@ describe("nextConfig() with joining and leaving servers", () => {
     ["no voters", { leaving: "1,2,3", votersMin: 1 }],
     ["more text than votes may carry", { joining: `server.4=${"h".repeat(70_000)}:1:2;3` }],
     ["hierarchical quorums", { from: text(line(1), line(2), "group.1=1:2"), leaving: "2" }],
-  ] satisfies [string, Wish][])("refuses %s", (_, wish) => {
-    expect(next(wish)).toBe(ErrorCode.badArguments);
+  ] satisfies [string, Change][])("refuses %s", (_, change) => {
+    expect(next(change)).toBe(ErrorCode.badArguments);
   });
 
   test("allows a single voter if votersMin is 1", () => {

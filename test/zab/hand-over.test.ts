@@ -169,16 +169,16 @@ test("a leader does not hand over to a learner that has not answered HOLD", () =
   expect(peer.votes[0]).toBe("to 1: 1 (1, 0x0) in round 2, LOOKING");
 });
 
-test.each(["other-data", "disk-full"] as const)("a target with %s is named", (handicap) => {
+test.each(["other-data", "disk-full"] as const)("a target with %s is named", (ineligibility) => {
   const peer = leaderOfThree();
   handOver(peer, 2);
-  peer.receive(4, "hold", -1n, encodeHoldAnswer(handicap)).wait(10);
+  peer.receive(4, "hold", -1n, encodeHoldAnswer(ineligibility)).wait(10);
   expect(peer.events).toEqual(["release"]);
-  expect(peer.peer.leader?.handOver.failure).toBe(handicap);
+  expect(peer.peer.leader?.handOver.failure).toBe(ineligibility);
 });
 
 test("a leader stays if too few disks could record the next epoch", () => {
-  const peer = leaderOfThree().step((core) => (core.findHandicap = () => "disk-full"));
+  const peer = leaderOfThree().step((core) => (core.findIneligibility = () => "disk-full"));
   handOver(peer, 1);
   peer.receive(2, "hold", -1n).receive(4, "hold", -1n, encodeHoldAnswer("disk-full")).wait(600);
   peer.receive(2, "ping", 0n).receive(4, "ping", 0n).wait(410);
@@ -191,8 +191,8 @@ test("an unreachable learner reports that in its answer to HOLD", () => {
   expect(peer.receive(1, "hold", z(1, 0)).events).toEqual(["hold, out of reach"]);
 });
 
-test("a learner's answer to HOLD has its driver's handicap", () => {
-  const peer = activeFollower(1).step((core) => (core.findHandicap = () => "other-data"));
+test("a learner's answer to HOLD has its driver's ineligibility", () => {
+  const peer = activeFollower(1).step((core) => (core.findIneligibility = () => "other-data"));
   peer.peer.receivePacket(1, { type: PacketType.hold, zxid: 0n, data: null, authInfo: null });
   const answer = encodeHoldAnswer("other-data");
   expect(peer.peer.ready().events).toEqual([{ kind: "hold", answer }]);

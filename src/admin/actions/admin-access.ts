@@ -1,7 +1,7 @@
 /** Runs admin commands that need the rights of the root node, with the program's credentials. */
+import { formatAddress } from "../../base/index.ts";
 import { askAdmin, CHANGE } from "../index.ts";
 import type { AdminAddress, Failure, AdminName, AdminAnswer } from "../index.ts";
-import { formatAddress } from "../../base/index.ts";
 import { ActionError, auditName, type ActionScope, type AdminContext } from "./admin-context.ts";
 
 export const APACHE_CANNOT_HAND_OVER =

@@ -2,9 +2,9 @@
  * Gets a server's sessions from `cons` and `dump`, which ZooKeeper has too. These answers are
  * complete, so the console filters them itself.
  */
-import { askConnections, askEphemerals, type Answer, type Ephemerals } from "../index.ts";
 import { nextRate, type Rate } from "../../base/index.ts";
 import { formatHex, matchesFilter, type ListedSession } from "../../wire/index.ts";
+import { askConnections, askEphemerals, type Answer, type Ephemerals } from "../index.ts";
 import type { AdminContext } from "./admin-context.ts";
 import { AnswerCache } from "./answer-cache.ts";
 import type { Server } from "./reach-servers.ts";

@@ -1,6 +1,6 @@
 /** Gets a server's sessions from Ensemble's admin command `sessions`. */
-import type { Answer } from "../index.ts";
 import type { ListedSession, SessionQuery } from "../../wire/index.ts";
+import type { Answer } from "../index.ts";
 import { needsRoot } from "./admin-access.ts";
 import type { AdminContext } from "./admin-context.ts";
 import { AnswerCache } from "./answer-cache.ts";

@@ -1,9 +1,9 @@
 /** Finds a server that can end a session. */
 import type { AdminAddress, AdminAnswer } from "../index.ts";
 import { ActionError, type AdminContext } from "./admin-context.ts";
-import { reachServers } from "./reach-servers.ts";
 import { askSession } from "./ask-sessions.ts";
 import { CANNOT_END } from "./list-clients.ts";
+import { reachServers } from "./reach-servers.ts";
 
 /**
  * Only its own server knows a local session. Any server can end a global one.

@@ -1,13 +1,13 @@
 /** Joins the sessions of all servers into one page. */
-import type { Answer } from "../index.ts";
 import { MANY_WATCHES, SessionPage } from "../../wire/index.ts";
 import type { ListedSession, SessionQuery } from "../../wire/index.ts";
+import type { Answer } from "../index.ts";
 import { needsRoot } from "./admin-access.ts";
 import type { AdminContext } from "./admin-context.ts";
 import { AnswerCache } from "./answer-cache.ts";
-import { gapsOf, reachServers, type UnavailableServer, type Server } from "./reach-servers.ts";
 import { askByWords } from "./ask-by-words.ts";
 import { askSessions } from "./ask-sessions.ts";
+import { gapsOf, reachServers, type UnavailableServer, type Server } from "./reach-servers.ts";
 import type { Share } from "./share.ts";
 
 const PAGE_SIZE = 50;

@@ -1,4 +1,5 @@
 /** Finds out which servers answer, and asks them for what only Ensemble's admin server tells. */
+import type { ServerAddress } from "../../client/index.ts";
 import { adminOf, askOwnAdmin, askServer, failure, memberOptions } from "../index.ts";
 import type {
   AdminAddress,
@@ -10,7 +11,6 @@ import type {
   AdminOptions,
   AdminAnswer,
 } from "../index.ts";
-import type { ServerAddress } from "../../client/index.ts";
 import type { AdminContext } from "./admin-context.ts";
 import { AnswerCache } from "./answer-cache.ts";
 

@@ -13,13 +13,13 @@ const PREFIXES = {
 } as const;
 
 /** What an initiator asks for (§4.1.1.1). */
-export const Wish = { mutual: 2, sequence: 8, integrity: 32 } as const;
+export const GssFlag = { mutual: 2, sequence: 8, integrity: 32 } as const;
 
 /** The SASL security layer "none" (RFC 4752 §3.3). ZooKeeper has no other. */
 export const NO_LAYER = 1;
 
-const WISHES_TYPE = 0x8003;
-const WISHES_OFFSET = 20;
+const CHECKSUM_TYPE = 0x8003;
+const FLAGS_OFFSET = 20;
 const HEADER_BYTES = 16;
 const FROM_ACCEPTOR = 1;
 const ACCEPTOR_KEY = 4;
@@ -37,20 +37,20 @@ export function unframe(kind: keyof typeof PREFIXES, token: Buffer): DerValue {
   return new DerValue(body.subarray(prefix.length));
 }
 
-/** Writes wishes as the checksum of an authenticator, after 16 bytes of empty channel bindings. */
-export function writeWishes(wishes: number): Buffer {
-  const bytes = Buffer.alloc(WISHES_OFFSET + 4);
+/** Writes flags as the checksum of an authenticator, after 16 bytes of empty channel bindings. */
+export function writeFlags(flags: number): Buffer {
+  const bytes = Buffer.alloc(FLAGS_OFFSET + 4);
   bytes.writeUInt32LE(16);
-  bytes.writeUInt32LE(wishes, WISHES_OFFSET);
-  return writeTyped(WISHES_TYPE, bytes);
+  bytes.writeUInt32LE(flags, FLAGS_OFFSET);
+  return writeTyped(CHECKSUM_TYPE, bytes);
 }
 
-export function readWishes(checksum: DerValue): number {
+export function readFlags(checksum: DerValue): number {
   const bytes = checksum.field(1).bytes();
-  if (checksum.field(0).integer() !== WISHES_TYPE || bytes.length < WISHES_OFFSET + 4) {
+  if (checksum.field(0).integer() !== CHECKSUM_TYPE || bytes.length < FLAGS_OFFSET + 4) {
     throw new KerberosError("expected the flags of GSS-API in the authenticator");
   }
-  return bytes.readUInt32LE(WISHES_OFFSET);
+  return bytes.readUInt32LE(FLAGS_OFFSET);
 }
 
 export type Side = "initiator" | "acceptor";

@@ -8,7 +8,7 @@
  */
 import { SaslError, type SaslAcceptor, type SaslStep } from "../sasl/mechanism.ts";
 import * as der from "./der-writer.ts";
-import { NO_LAYER, Wish, frame, readWishes, unframe, unwrap, wrap } from "./gss-tokens.ts";
+import { NO_LAYER, GssFlag, frame, readFlags, unframe, unwrap, wrap } from "./gss-tokens.ts";
 import type { Context } from "./gss-tokens.ts";
 import { KerberosError } from "./kerberos-error.ts";
 import { Key, Usage } from "./key.ts";
@@ -56,7 +56,7 @@ export class GssapiAcceptor implements SaslAcceptor {
     const proposed = authenticator.optional(6);
     const key = proposed === null ? request.sessionKey : readKey(proposed);
     const initiator = authenticator.optional(7)?.integer() ?? 0;
-    if ((readWishes(authenticator.field(3)) & Wish.mutual) === 0) {
+    if ((readFlags(authenticator.field(3)) & GssFlag.mutual) === 0) {
       const sequences = { initiator, acceptor: initiator };
       return this.#offer({ key, isAcceptorKey: false, sequences }, user);
     }

@@ -3,7 +3,7 @@
  * that the service proves its identity. `gssapi-acceptor.ts` lists the steps.
  */
 import type { SaslInitiator } from "../sasl/mechanism.ts";
-import { NO_LAYER, Wish, frame, unframe, unwrap, wrap, writeWishes } from "./gss-tokens.ts";
+import { NO_LAYER, GssFlag, frame, unframe, unwrap, wrap, writeFlags } from "./gss-tokens.ts";
 import type { Context } from "./gss-tokens.ts";
 import { KerberosError } from "./kerberos-error.ts";
 import { Key, Usage } from "./key.ts";
@@ -29,7 +29,7 @@ export class GssapiInitiator implements SaslInitiator {
     this.#ticket = ticket;
     this.#authenticator = {
       usage: Usage.authenticator,
-      checksum: writeWishes(Wish.mutual | Wish.sequence | Wish.integrity),
+      checksum: writeFlags(GssFlag.mutual | GssFlag.sequence | GssFlag.integrity),
       nowMs: Math.floor(nowMs / 1000) * 1000,
       microseconds: randomMicroseconds(),
       mutual: { key: Key.random(ticket.sessionKey.type), sequence: randomNumber() },

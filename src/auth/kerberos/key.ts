@@ -125,8 +125,8 @@ export class Key {
 /** Active Directory falls back to RC4 for an account that is not marked for AES. */
 export function refuseRc4(type: number, subject: string): void {
   if (!RC4_TYPES.includes(type)) return;
-  const cure = "in Active Directory, allow AES in the account's msDS-SupportedEncryptionTypes";
-  throw new KerberosError(`${subject} is RC4 (type ${type}), which is not supported: ${cure}`);
+  const fix = "in Active Directory, allow AES in the account's msDS-SupportedEncryptionTypes";
+  throw new KerberosError(`${subject} is RC4 (type ${type}), which is not supported: ${fix}`);
 }
 
 function profileOf(type: number): Profile {

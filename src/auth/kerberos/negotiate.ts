@@ -4,7 +4,7 @@
  */
 import { DerValue } from "./der-reader.ts";
 import { Tag } from "./der-writer.ts";
-import { Wish, frame, readWishes, unframe, writeWishes } from "./gss-tokens.ts";
+import { GssFlag, frame, readFlags, unframe, writeFlags } from "./gss-tokens.ts";
 import { KerberosError } from "./kerberos-error.ts";
 import { Usage } from "./key.ts";
 import type { Principal } from "./principal.ts";
@@ -13,14 +13,14 @@ import { verifyRequest, type Service } from "./verify-request.ts";
 
 const SPNEGO = Buffer.from("06062b0601050502", "hex");
 
-/** The wishes of a client that begins a SASL exchange with a proof of the server. */
-const OF_EXCHANGE = Wish.mutual | Wish.sequence;
+/** The flags of a client that begins a SASL exchange with a proof of the server. */
+const OF_EXCHANGE = GssFlag.mutual | GssFlag.sequence;
 
 /** @param nowMs - milliseconds since 1970 UTC. */
 export function writeNegotiation(ticket: Ticket, nowMs: number): Buffer {
   const request = writeServiceRequest(ticket, {
     usage: Usage.authenticator,
-    checksum: writeWishes(Wish.integrity),
+    checksum: writeFlags(GssFlag.integrity),
     nowMs,
     microseconds: randomMicroseconds(),
   });
@@ -35,7 +35,7 @@ export function writeNegotiation(ticket: Ticket, nowMs: number): Buffer {
  */
 export function verifyNegotiation(token: Buffer, service: Service): Principal {
   const { client, authenticator } = verifyRequest(unframe("request", unwrapped(token)), service);
-  if ((readWishes(authenticator.field(3)) & OF_EXCHANGE) !== OF_EXCHANGE) return client;
+  if ((readFlags(authenticator.field(3)) & OF_EXCHANGE) !== OF_EXCHANGE) return client;
   throw new KerberosError("expected a token for one request, found the start of a SASL exchange");
 }
 

@@ -1,6 +1,6 @@
 /** What a store has of one history: bases, segments, notes, and the damage that shows so far. */
-import type { Manifest } from "./manifest-format.ts";
 import type { SeenNote, Segment } from "../names/object-names-format.ts";
+import type { Manifest } from "./manifest-format.ts";
 
 /** An object that cannot be used. */
 export interface Damage {

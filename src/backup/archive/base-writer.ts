@@ -8,10 +8,10 @@ import { constants, createZstdCompress } from "node:zlib";
 import { SnapshotFileEncoder } from "../../storage/index.ts";
 import type { SnapshotNode } from "../../wire/index.ts";
 import { BackupError } from "../backup-error.ts";
+import { baseFolder } from "../names/object-names-format.ts";
 import type { ArchiveStore } from "../stores/store.ts";
 import { encodeLog, momentOfTxn } from "./log-content.ts";
 import { formatManifest, type BasePart, type Lineage, type Manifest } from "./manifest-format.ts";
-import { baseFolder } from "../names/object-names-format.ts";
 import { StampReader, type EarlierSnapshot } from "./stamps.ts";
 
 /** Receives the body of a snapshot. */
@@ -27,7 +27,6 @@ export interface SnapshotReceiver {
 /** The snapshot does not know its digest: the transactions after it carry theirs. */
 const NO_DIGEST = { zxid: 0n, version: 2, digest: 0n };
 
-/** A base that begins. */
 interface BaseStart {
   readonly ensemble: string;
   /** Zxid of the leader's snapshot. */

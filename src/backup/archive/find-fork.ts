@@ -4,9 +4,9 @@
  */
 import { zxidCounter } from "../../wire/index.ts";
 import { spellMoment, type Moment } from "../names/moment.ts";
-import { findKnownMoments, momentOfBase } from "./restorable-moments.ts";
-import type { Archive } from "./archive.ts";
 import type { Segment } from "../names/object-names-format.ts";
+import type { Archive } from "./archive.ts";
+import { findKnownMoments, momentOfBase } from "./restorable-moments.ts";
 
 /** Two moments that cannot be of one history. */
 export interface Fork {

@@ -3,7 +3,6 @@
  * of an ensemble that was rebuilt, copied or restored, has `~2`, `~3` and so on after it.
  */
 import { toError } from "../../base/index.ts";
-import { listNames, type ArchiveStore } from "../stores/store.ts";
 import {
   isHistoryName,
   isManifestName,
@@ -12,6 +11,7 @@ import {
   parseSeenName,
   parseSegmentName,
 } from "../names/object-names-format.ts";
+import { listNames, type ArchiveStore } from "../stores/store.ts";
 import { formatOrigin, hasOtherId, hasOtherMembers, readOriginNote } from "./origin.ts";
 import type { Origin } from "./origin.ts";
 

@@ -20,8 +20,8 @@ import {
 } from "../../wire/index.ts";
 import { BackupError } from "../backup-error.ts";
 import type { Moment } from "../names/moment.ts";
-import { OBJECT_BYTES_MAX, damagedObject, readWhole, type ArchiveStore } from "../stores/store.ts";
 import { parseBaseName, type Segment } from "../names/object-names-format.ts";
+import { OBJECT_BYTES_MAX, damagedObject, readWhole, type ArchiveStore } from "../stores/store.ts";
 
 const compress = promisify(zstdCompress);
 const decompress = promisify(zstdDecompress);

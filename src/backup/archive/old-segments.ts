@@ -5,6 +5,7 @@
 import { toError } from "../../base/index.ts";
 import { zxidCounter, zxidEpoch } from "../../wire/index.ts";
 import type { Moment } from "../names/moment.ts";
+import { parseOldSegmentName, type Segment } from "../names/object-names-format.ts";
 import { inBatches } from "../stores/in-batches.ts";
 import type { ArchiveStore, StoredObject } from "../stores/store.ts";
 import type { Archive, Damage } from "./archive.ts";
@@ -16,7 +17,6 @@ import {
   momentOfTxn,
   readLog,
 } from "./log-content.ts";
-import { parseOldSegmentName, type Segment } from "../names/object-names-format.ts";
 
 interface Content {
   readonly last: Moment;

@@ -1,13 +1,6 @@
 /** Reads what a store has of one history, from its listing and its manifests. */
 import { BackupError } from "../backup-error.ts";
 import { compareZxids } from "../names/moment.ts";
-import { damagedObject } from "../stores/store.ts";
-import { usableBases } from "./restorable-moments.ts";
-import { isReached, type WantedMoment } from "../names/wanted-moment.ts";
-import { inBatches } from "../stores/in-batches.ts";
-import { listNames, readWhole, type ArchiveStore, type StoredObject } from "../stores/store.ts";
-import { latestTimeUpTo, withDamage, type Archive, type Damage } from "./archive.ts";
-import { parseManifest, partsOf, type Manifest } from "./manifest-format.ts";
 import {
   isManifestName,
   parseBaseName,
@@ -18,7 +11,14 @@ import {
   segmentsFrom,
 } from "../names/object-names-format.ts";
 import type { BaseName, Segment } from "../names/object-names-format.ts";
+import { isReached, type WantedMoment } from "../names/wanted-moment.ts";
+import { inBatches } from "../stores/in-batches.ts";
+import { damagedObject } from "../stores/store.ts";
+import { listNames, readWhole, type ArchiveStore, type StoredObject } from "../stores/store.ts";
+import { latestTimeUpTo, withDamage, type Archive, type Damage } from "./archive.ts";
+import { parseManifest, partsOf, type Manifest } from "./manifest-format.ts";
 import { describeOldSegments, type OldSegmentOptions } from "./old-segments.ts";
+import { usableBases } from "./restorable-moments.ts";
 
 export interface OpenOptions extends OldSegmentOptions {
   /** Leaves out what is older than the base of this moment. */

@@ -2,12 +2,12 @@
 import { toError } from "../../base/index.ts";
 import { payloadZxid } from "../../wire/index.ts";
 import { compareZxids } from "../names/moment.ts";
-import { chainFrom } from "./restorable-moments.ts";
+import type { Segment } from "../names/object-names-format.ts";
 import type { ArchiveReader } from "./archive-reader.ts";
 import type { Archive } from "./archive.ts";
 import { isLocked, lastMomentOf, momentOfTxn, readLog } from "./log-content.ts";
-import type { Segment } from "../names/object-names-format.ts";
 import { readSegments } from "./read-logs.ts";
+import { chainFrom } from "./restorable-moments.ts";
 
 export interface ArchivedTxn {
   readonly payload: Buffer;

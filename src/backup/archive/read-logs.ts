@@ -1,8 +1,8 @@
 /** Reads segments in their order, several at a time: over a network, each takes a while. */
 import { toError } from "../../base/index.ts";
+import type { Segment } from "../names/object-names-format.ts";
 import type { ArchiveStore } from "../stores/store.ts";
 import { readSegment } from "./log-content.ts";
-import type { Segment } from "../names/object-names-format.ts";
 
 /** Segments that may be in memory. The largest have 8 MiB. */
 const SEGMENTS_MAX = 8;

@@ -2,10 +2,10 @@
  * Decides which moments of a history can be restored. Every command, the status of an archiver and
  * the console ask `findRanges()`, and `planRestore()` chooses within its answer.
  */
+import { compareZxids, type Moment } from "../names/moment.ts";
+import type { Segment } from "../names/object-names-format.ts";
 import type { Archive } from "./archive.ts";
 import { objectsOf, type Manifest } from "./manifest-format.ts";
-import type { Segment } from "../names/object-names-format.ts";
-import { compareZxids, type Moment } from "../names/moment.ts";
 
 /** An unbroken range of moments; between two ranges the archive has a gap. */
 export interface MomentRange {

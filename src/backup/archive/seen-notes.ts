@@ -2,9 +2,9 @@
  * Notes how far an archiver has come. So a reader knows that the end of the log is lost and not
  * just quiet, and a time after the last transaction can be restored.
  */
+import { parseSeenName, seenName, type SeenNote } from "../names/object-names-format.ts";
 import { inBatches } from "../stores/in-batches.ts";
 import { listNames, type ArchiveStore } from "../stores/store.ts";
-import { parseSeenName, seenName, type SeenNote } from "../names/object-names-format.ts";
 import { formatOrigin, type Origin } from "./origin.ts";
 
 export async function listNotes(store: ArchiveStore, ensemble: string): Promise<SeenNote[]> {

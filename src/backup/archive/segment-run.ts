@@ -1,8 +1,8 @@
 /** Transactions that become one segment: they follow each other, and their times never go back. */
 import type { Moment } from "../names/moment.ts";
+import { segmentName, type Segment } from "../names/object-names-format.ts";
 import type { ArchiveStore } from "../stores/store.ts";
 import { encodeLog, lastMomentOf, momentOfTxn } from "./log-content.ts";
-import { segmentName, type Segment } from "../names/object-names-format.ts";
 
 /** Largest content of a segment, in bytes before its compression. */
 const SEGMENT_BYTES_MAX = 8 * 1024 * 1024;

@@ -1,10 +1,10 @@
 /** Tells of each history in a store whose it is, and which times it has. It needs no key. */
 import { toError } from "../../base/index.ts";
-import { findRanges } from "./restorable-moments.ts";
 import type { ArchiveStore } from "../stores/store.ts";
 import type { Archive } from "./archive.ts";
 import { listHistories, membersOfFamily } from "./histories.ts";
 import { openArchive } from "./open-archive.ts";
+import { findRanges } from "./restorable-moments.ts";
 
 export interface HistorySummary {
   /** The name that chooses it. The first of several under one name ends with `~1`. */

@@ -7,11 +7,11 @@ import { LIMITS } from "../../health/index.ts";
 import { zxidCounter, zxidEpoch } from "../../wire/index.ts";
 import type { Manifest } from "../archive/manifest-format.ts";
 import { openArchive } from "../archive/open-archive.ts";
-import type { Moment } from "../names/moment.ts";
 import { findRanges, usableBases, type MomentRange } from "../archive/restorable-moments.ts";
+import type { Moment } from "../names/moment.ts";
 import type { ArchiveStore } from "../stores/store.ts";
-import type { ArchiverTask, UpkeepEvent } from "./upkeep-event.ts";
 import type { ArchiverEvent } from "./archiver.ts";
+import type { ArchiverTask, UpkeepEvent } from "./upkeep-event.ts";
 
 /** The page `/status`. Times are in ISO format, and null while they are unknown. */
 export interface ArchiverReport {

@@ -9,8 +9,8 @@ import { ZkError } from "../../client/index.ts";
 import type { Manifest } from "../archive/manifest-format.ts";
 import { BackupError } from "../backup-error.ts";
 import { FailedBaseError } from "./archive-link.ts";
-import { Follower } from "./follower.ts";
 import { joinHistory, type ArchiverOptions, type Joined } from "./join-history.ts";
+import { LinkRecorder } from "./link-recorder.ts";
 import { LostLinkError } from "./tail-link.ts";
 
 /** Pause between two segments, in ms. */
@@ -19,7 +19,6 @@ const RETRY_MS = 1000;
 /** Longest pause after bases that failed, in ms. Each costs the leader a pass over all its data. */
 const BASE_RETRY_MS_MAX = 300_000;
 
-/** An event that an archiver reports. */
 export type ArchiverEvent =
   | { readonly kind: "following"; readonly ensemble: string; readonly from: bigint | null }
   | { readonly kind: "base"; readonly ensemble: string; readonly manifest: Manifest }
@@ -54,7 +53,7 @@ export async function createBase(options: ArchiverOptions, waitMs = 0): Promise<
   link.close(new Error("the base is complete"));
   if (base === null) throw new BackupError("refused", "The leader has not sent its data");
   // The base is whole without the note.
-  await new Follower(link, options.clock, () => undefined).note().catch(() => undefined);
+  await new LinkRecorder(link, options.clock, () => undefined).note().catch(() => undefined);
   return { ensemble: link.place.ensemble, manifest: base, notices };
 }
 
@@ -93,7 +92,7 @@ async function follow(
 ): Promise<never> {
   const { ensemble } = link.place;
   const tell = (message: string): void => onEvent({ kind: "notice", message });
-  const follower = new Follower(link, clock, tell);
+  const recorder = new LinkRecorder(link, clock, tell);
   for (const notice of notices) tell(notice);
   if (base !== null) onEvent({ kind: "base", ensemble, manifest: base });
   onEvent({ kind: "following", ensemble, from: link.segments.archivedTo });
@@ -105,7 +104,7 @@ async function follow(
     isLast = end.signal.aborted;
     const atMs = clock.wallMs();
     try {
-      await follower.flush();
+      await recorder.flush();
     } catch (error) {
       isAway = true;
       onEvent({ kind: "lost", reason: toError(error).message });
@@ -117,7 +116,7 @@ async function follow(
     isAway = false;
     if (!isLast) onEvent({ kind: "archived", zxid, timeMs: link.archived?.timeMs ?? null, atMs });
   }
-  if (!isAway) await follower.note().catch(() => undefined);
+  if (!isAway) await recorder.note().catch(() => undefined);
   throw await link.ended;
 }
 

@@ -8,14 +8,14 @@ import { UnusableObject } from "../archive/archive-reader.ts";
 import { latestTimeUpTo, type Archive } from "../archive/archive.ts";
 import { describeFork, findFork } from "../archive/find-fork.ts";
 import { momentOfTxn } from "../archive/log-content.ts";
-import { originName } from "../names/object-names-format.ts";
 import { UNKNOWN_ORIGIN, hasOtherId, hasOtherMembers, readOriginNote } from "../archive/origin.ts";
 import type { Origin } from "../archive/origin.ts";
 import { visitNodes } from "../archive/read-base.ts";
+import { findKnownMoments, hasLeaderTime, usableBases } from "../archive/restorable-moments.ts";
 import { StampReader, type EarlierSnapshot } from "../archive/stamps.ts";
 import { BackupError } from "../backup-error.ts";
 import { spellMoment, type Moment } from "../names/moment.ts";
-import { findKnownMoments, hasLeaderTime, usableBases } from "../archive/restorable-moments.ts";
+import { originName } from "../names/object-names-format.ts";
 import type { ArchiveStore } from "../stores/store.ts";
 import type { Leader, OpenTail } from "./ensemble-source.ts";
 

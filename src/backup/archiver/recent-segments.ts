@@ -2,8 +2,8 @@
  * Merges the segments that an archiver has written, from its memory. So it needs no private key,
  * and the number of objects grows with the data and not with the time.
  */
-import type { Segment } from "../names/object-names-format.ts";
 import { SegmentRun } from "../archive/segment-run.ts";
+import type { Segment } from "../names/object-names-format.ts";
 import { inBatches } from "../stores/in-batches.ts";
 import type { ArchiveStore } from "../stores/store.ts";
 

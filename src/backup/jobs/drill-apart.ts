@@ -2,10 +2,10 @@
  * Makes a drill in a thread of its own. A drill restores the whole tree, and an archiver must not
  * stop for that long.
  */
-import type { JobOrder } from "./archive-jobs.ts";
 import { BackupError } from "../backup-error.ts";
-import { runApart } from "./run-apart.ts";
 import type { Drilled } from "../upkeep/drill.ts";
+import type { JobOrder } from "./archive-jobs.ts";
+import { runApart } from "./run-apart.ts";
 
 /** @throws BackupError, also when the drill takes longer than `msMax` or `signal` aborts. */
 export async function drillApart(

@@ -1,9 +1,9 @@
 /** Decides how an archiver gets its new bases: by drills, or from the ensemble. */
-import type { UpkeepOptions } from "../upkeep/upkeep.ts";
-import type { StoreKeys } from "../stores/open-store.ts";
-import type { ArchiverOptions } from "../archiver/join-history.ts";
-import { drillApart } from "./drill-apart.ts";
 import { createBase } from "../archiver/archiver.ts";
+import type { ArchiverOptions } from "../archiver/join-history.ts";
+import type { StoreKeys } from "../stores/open-store.ts";
+import type { UpkeepOptions } from "../upkeep/upkeep.ts";
+import { drillApart } from "./drill-apart.ts";
 
 /** A drill is stopped after this time, and a base from the ensemble takes its place. */
 const DRILL_MS_MAX = 3_600_000;

@@ -4,8 +4,8 @@
  */
 import path from "node:path";
 import { Worker } from "node:worker_threads";
-import type { Job, JobName, JobOrder, JobOutcome, JobResult } from "./archive-jobs.ts";
 import { BackupError } from "../backup-error.ts";
+import type { Job, JobName, JobOrder, JobOutcome, JobResult } from "./archive-jobs.ts";
 
 /** This file runs as TypeScript and as JavaScript, and so does the thread. */
 const WORKER = new URL(`archive-worker${path.extname(import.meta.url)}`, import.meta.url);

@@ -2,10 +2,10 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Clock } from "../../base/index.ts";
 import { openArchive } from "../archive/open-archive.ts";
-import { BackupError } from "../backup-error.ts";
-import type { ArchiveStore } from "../stores/store.ts";
 import { findKnownEnd, findKnownMoments } from "../archive/restorable-moments.ts";
+import { BackupError } from "../backup-error.ts";
 import type { WantedMoment } from "../names/wanted-moment.ts";
+import type { ArchiveStore } from "../stores/store.ts";
 
 /** The ms that a running archiver needs to write a transaction, and to note a quiet time. */
 const TRANSACTION_MS = 10_000;

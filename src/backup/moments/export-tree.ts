@@ -3,11 +3,11 @@ import { pathAt, placeIn, byPlace, type Subtree, type SubtreeNode } from "../../
 import { NodeKind, ttlOf, type DataTree } from "../../tree/index.ts";
 import { isZooKeeperPath } from "../../wire/index.ts";
 import { BackupError } from "../backup-error.ts";
+import type { WantedMoment } from "../names/wanted-moment.ts";
 import type { ArchiveStore } from "../stores/store.ts";
 import { readMoment } from "./read-moment.ts";
 import type { ServerTree } from "./read-server-moment.ts";
 import type { Rebuilt } from "./rebuild-tree.ts";
-import type { WantedMoment } from "../names/wanted-moment.ts";
 
 const kinds = {
   [NodeKind.persistent]: "persistent",

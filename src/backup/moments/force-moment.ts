@@ -9,11 +9,11 @@ import { momentOfTxn } from "../archive/log-content.ts";
 import type { Manifest } from "../archive/manifest-format.ts";
 import { readBaseLog, readSnapshot } from "../archive/read-base.ts";
 import { readTransactions } from "../archive/read-history.ts";
-import type { ArchiveStore } from "../stores/store.ts";
-import { spellMoment, type Moment } from "../names/moment.ts";
 import { findKnownEnd, momentOfBase, usableBases } from "../archive/restorable-moments.ts";
-import { newRecovery, type Rebuilt } from "./rebuild-tree.ts";
+import { spellMoment, type Moment } from "../names/moment.ts";
 import { isReached, type WantedMoment } from "../names/wanted-moment.ts";
+import type { ArchiveStore } from "../stores/store.ts";
+import { newRecovery, type Rebuilt } from "./rebuild-tree.ts";
 
 interface Start {
   readonly base: Manifest;

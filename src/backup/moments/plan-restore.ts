@@ -6,8 +6,6 @@ import { formatHex } from "../../wire/index.ts";
 import type { Archive } from "../archive/archive.ts";
 import { describeFork, findFork } from "../archive/find-fork.ts";
 import type { Manifest } from "../archive/manifest-format.ts";
-import { BackupError } from "../backup-error.ts";
-import { spellMoment, type Moment } from "../names/moment.ts";
 import {
   chainFrom,
   findKnownEnd,
@@ -18,8 +16,10 @@ import {
   usableBases,
   type MomentRange,
 } from "../archive/restorable-moments.ts";
-import { refuseAround } from "./refuse-moment.ts";
+import { BackupError } from "../backup-error.ts";
+import { spellMoment, type Moment } from "../names/moment.ts";
 import type { WantedMoment } from "../names/wanted-moment.ts";
+import { refuseAround } from "./refuse-moment.ts";
 
 export interface RestorePlan {
   readonly base: Manifest;

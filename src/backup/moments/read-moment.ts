@@ -4,12 +4,12 @@ import { ArchiveReader } from "../archive/archive-reader.ts";
 import type { Archive } from "../archive/archive.ts";
 import { describeFork, findFork } from "../archive/find-fork.ts";
 import { BackupError } from "../backup-error.ts";
+import type { WantedMoment } from "../names/wanted-moment.ts";
 import type { ArchiveStore } from "../stores/store.ts";
 import { forceMoment } from "./force-moment.ts";
 import { planRestore, type RestorePlan } from "./plan-restore.ts";
 import { Replay, type Rebuilt } from "./rebuild-tree.ts";
 import { describeDamage } from "./refuse-moment.ts";
-import type { WantedMoment } from "../names/wanted-moment.ts";
 
 /** @throws BackupError that names the nearest moments which can be read. */
 export async function readMoment(
@@ -42,7 +42,7 @@ async function proveMoment(reader: ArchiveReader, target: WantedMoment): Promise
     // A long replay outlives segments that an archiver merges. It goes on where it was.
     const isOfUse = replay?.base.snapshot.name === base.snapshot.name && !replay.isSpoilt;
     if (replay === undefined || !isOfUse || replay.moment.zxid > limit) {
-      // The memory of one tree is enough.
+      // Release this tree first, so that only one is in memory.
       replay = undefined;
       replay = await Replay.begin(reader.store, base);
     }

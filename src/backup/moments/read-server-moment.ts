@@ -7,13 +7,13 @@ import { refuseHalfSwitched, refuseStrayFiles, type DiskKeys } from "../../stora
 import { setHashSecret, type DataTree } from "../../tree/index.ts";
 import { WireError, formatHex, zxidEpoch } from "../../wire/index.ts";
 import { BackupError } from "../backup-error.ts";
-import { readAsideNote } from "./aside-folders.ts";
-import { restoredBy } from "./restored-folder.ts";
-import { BoundedRecovery } from "./bounded-recovery.ts";
 import type { Moment } from "../names/moment.ts";
+import type { WantedMoment } from "../names/wanted-moment.ts";
+import { readAsideNote } from "./aside-folders.ts";
+import { BoundedRecovery } from "./bounded-recovery.ts";
+import { restoredBy } from "./restored-folder.ts";
 import { listServerFiles, type ServerFile, type ServerFiles } from "./server-files.ts";
 import { boundOfTime, type TimeBound } from "./server-time.ts";
-import type { WantedMoment } from "../names/wanted-moment.ts";
 
 /** A moment in the files of a server. */
 export interface ServerMoment {

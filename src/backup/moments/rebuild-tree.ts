@@ -9,14 +9,14 @@ import { UnusableObject } from "../archive/archive-reader.ts";
 import type { Archive } from "../archive/archive.ts";
 import { momentOfTxn } from "../archive/log-content.ts";
 import type { Manifest } from "../archive/manifest-format.ts";
-import type { Segment } from "../names/object-names-format.ts";
 import { readBaseLog, readSnapshot } from "../archive/read-base.ts";
 import { readSegments } from "../archive/read-logs.ts";
-import { damagedObject, type ArchiveStore } from "../stores/store.ts";
-import type { Moment } from "../names/moment.ts";
 import { chainFrom, momentOfBase } from "../archive/restorable-moments.ts";
-import type { RestorePlan } from "./plan-restore.ts";
+import type { Moment } from "../names/moment.ts";
+import type { Segment } from "../names/object-names-format.ts";
 import { isReached, type WantedMoment } from "../names/wanted-moment.ts";
+import { damagedObject, type ArchiveStore } from "../stores/store.ts";
+import type { RestorePlan } from "./plan-restore.ts";
 
 /** The tree of a moment. */
 export interface Rebuilt extends Moment {

@@ -2,14 +2,14 @@
 import { formatHex } from "../../wire/index.ts";
 import type { Archive, Damage } from "../archive/archive.ts";
 import { isLocked } from "../archive/log-content.ts";
-import { BackupError } from "../backup-error.ts";
-import { spellMoment, type Moment } from "../names/moment.ts";
 import {
   findKnownEnd,
   findKnownMoments,
   holds,
   type MomentRange,
 } from "../archive/restorable-moments.ts";
+import { BackupError } from "../backup-error.ts";
+import { spellMoment, type Moment } from "../names/moment.ts";
 
 /** Damaged objects that a message names. `verify` names all. */
 const NAMED_MAX = 3;

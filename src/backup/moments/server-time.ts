@@ -1,10 +1,9 @@
 /** Finds the transactions before and after a time in a server's logs. */
 import { BackupError } from "../backup-error.ts";
-import type { Bound } from "./bounded-recovery.ts";
 import { spellMoment, type Moment } from "../names/moment.ts";
+import type { Bound } from "./bounded-recovery.ts";
 import { walkLogs, type ServerFiles } from "./server-files.ts";
 
-/** The bound of a time. */
 export interface TimeBound extends Bound {
   /** Why the moment may be earlier than the time, as a clause; null if it is proven. */
   readonly doubt: string | null;

@@ -8,10 +8,10 @@ import { StorageError, readEpochs, readSnapshotFile, type DiskKeys } from "../..
 import { FileError } from "../../system/files/index.ts";
 import type { DataTree } from "../../tree/index.ts";
 import { WireError, zxidEpoch, type SnapshotSink } from "../../wire/index.ts";
-import { isServerFolder, listServerFiles, walkLogs } from "../moments/server-files.ts";
-import type { ServerFile, ServerFiles } from "../moments/server-files.ts";
 import { isAsideName } from "../moments/aside-folders.ts";
 import { readRestoredNote } from "../moments/restored-folder.ts";
+import { isServerFolder, listServerFiles, walkLogs } from "../moments/server-files.ts";
+import type { ServerFile, ServerFiles } from "../moments/server-files.ts";
 import { noteCounters } from "./settle-tree.ts";
 
 export class FormerData {

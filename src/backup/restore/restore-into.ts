@@ -17,13 +17,13 @@ import {
 import { PRIVATE_FILE_MODE } from "../../system/files/index.ts";
 import { zxidEpoch } from "../../wire/index.ts";
 import { freeAsideName, isAsideName } from "../moments/aside-folders.ts";
+import { RESTORED_NOTE_NAME, momentKey, readRestoredNote } from "../moments/restored-folder.ts";
+import type { RestoredNote } from "../moments/restored-folder.ts";
 import type { FormerData } from "./former-data.ts";
 import { holdFolders } from "./hold-folders.ts";
 import { memberZxid, type Seat } from "./member-start.ts";
 import { epochByClock } from "./restore-epoch.ts";
 import { readSources, type CommonOptions, type Restored, type SourceInput } from "./restore.ts";
-import { RESTORED_NOTE_NAME, momentKey, readRestoredNote } from "../moments/restored-folder.ts";
-import type { RestoredNote } from "../moments/restored-folder.ts";
 import { addMargin, raiseSumOf, settleTree, settleTreeAt } from "./settle-tree.ts";
 import { giveOwnerOf, switchBack, switchFolders, type ServerFolders } from "./switch-folders.ts";
 import { withDraft, writeDraft } from "./write-folder.ts";

@@ -1,7 +1,7 @@
 /** Reads a moment of a server's files, and what they know of the time after it. */
 import { zxidEpoch } from "../../wire/index.ts";
-import { readServerMoment, type ServerMoment } from "../moments/read-server-moment.ts";
 import { readAsideNote } from "../moments/aside-folders.ts";
+import { readServerMoment, type ServerMoment } from "../moments/read-server-moment.ts";
 import { FormerData } from "./former-data.ts";
 import type { SourceInput } from "./restore.ts";
 

@@ -92,7 +92,7 @@ export async function giveOwnerOf(model: string, file: string): Promise<void> {
   try {
     await lchown(file, uid, gid);
   } catch (error) {
-    // The owner is right, and is no member of the group.
+    // Only the group could not be set, because the owner does not belong to it.
     if (errnoOf(error) === "EPERM" && (await stat(file)).uid === uid) return;
     throw FileError.from(
       error,

@@ -2,8 +2,8 @@
 import { decodeTxn } from "../../wire/index.ts";
 import { ArchiveReader } from "../archive/archive-reader.ts";
 import { readTransactions } from "../archive/read-history.ts";
-import type { Moment } from "../names/moment.ts";
 import { findKnownMoments, findRanges } from "../archive/restorable-moments.ts";
+import type { Moment } from "../names/moment.ts";
 import type { ArchiveStore } from "../stores/store.ts";
 import { DeletionFinder } from "./deletion-finder.ts";
 

@@ -56,7 +56,7 @@ export class FolderRights {
       this.#sample = await this.#findSample();
       return this.#sample === null ? null : statIn(this.#root, this.#sample);
     } catch (error) {
-      // What cannot be looked at shares nothing.
+      // Rights that cannot be read are not passed on.
       if (error instanceof FileError) return null;
       throw error;
     }

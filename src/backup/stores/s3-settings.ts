@@ -73,7 +73,7 @@ function readTrust([source, file]: Setting): SecureContext | undefined {
   if (file === undefined) return undefined;
   try {
     const text = readUserText(file);
-    // A context would pass over a wrong file in silence.
+    // A TLS context would silently ignore an invalid file.
     if (!isCertificate(text)) throw new Error(`expected certificates as PEM in ${file}`);
     return createSecureContext({ ca: [...getCACertificates(), text] });
   } catch (error) {

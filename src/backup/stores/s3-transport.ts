@@ -41,7 +41,7 @@ export class S3Transport extends NodeHttpHandler {
     const agent = secureContext && { httpsAgent: new HttpsAgent({ ...POOL, secureContext }) };
     super({ ...timeoutsOf(options), ...agent });
     this.#options = options;
-    // Each request listens.
+    // Each request adds a listener, so there is no limit.
     if (signal !== undefined) setMaxListeners(0, signal);
   }
 

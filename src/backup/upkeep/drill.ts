@@ -8,11 +8,11 @@ import { ArchiveReader } from "../archive/archive-reader.ts";
 import { latestTimeUpTo, type Archive } from "../archive/archive.ts";
 import { BaseWriter } from "../archive/base-writer.ts";
 import type { Manifest } from "../archive/manifest-format.ts";
-import { parseVerifiedName, verifiedName } from "../names/object-names-format.ts";
-import { findOrigin } from "../archiver/prove-history.ts";
 import { chainFrom } from "../archive/restorable-moments.ts";
+import { findOrigin } from "../archiver/prove-history.ts";
 import { rebuildMoment } from "../moments/read-moment.ts";
 import type { Rebuilt } from "../moments/rebuild-tree.ts";
+import { parseVerifiedName, verifiedName } from "../names/object-names-format.ts";
 import { listNames, type ArchiveStore } from "../stores/store.ts";
 import { mergeSegments } from "./merge-segments.ts";
 

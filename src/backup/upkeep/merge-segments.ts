@@ -6,10 +6,10 @@ import { payloadZxid } from "../../wire/index.ts";
 import type { Archive } from "../archive/archive.ts";
 import { findFork } from "../archive/find-fork.ts";
 import { findTurns, lastMomentOf, momentOfTxn } from "../archive/log-content.ts";
-import type { Segment } from "../names/object-names-format.ts";
 import { openArchive } from "../archive/open-archive.ts";
 import { readSegments, type ReadSegment } from "../archive/read-logs.ts";
 import { SegmentRun } from "../archive/segment-run.ts";
+import type { Segment } from "../names/object-names-format.ts";
 import { inBatches } from "../stores/in-batches.ts";
 import type { ArchiveStore } from "../stores/store.ts";
 

@@ -1,8 +1,8 @@
 /** Decides which objects of an archive no kept moment needs any more. */
 import { latestTimeUpTo, type Archive } from "../archive/archive.ts";
 import { beginOf, objectsOf, type Manifest } from "../archive/manifest-format.ts";
-import { parseBaseName } from "../names/object-names-format.ts";
 import { findKnownEnd, usableBases } from "../archive/restorable-moments.ts";
+import { parseBaseName } from "../names/object-names-format.ts";
 
 /** What stays in an archive. The newest base does, unless its history has expired. */
 export interface Retention {

@@ -7,6 +7,8 @@ import { toError } from "../../base/index.ts";
 import { withDamage, type Archive } from "../archive/archive.ts";
 import { describeFork, findFork } from "../archive/find-fork.ts";
 import { isLocked } from "../archive/log-content.ts";
+import { listUnfinished, openArchive } from "../archive/open-archive.ts";
+import { checkBase } from "../archive/read-base.ts";
 import {
   isManifestName,
   isObjectName,
@@ -16,8 +18,6 @@ import {
   parsePrunedName,
   prunedName,
 } from "../names/object-names-format.ts";
-import { listUnfinished, openArchive } from "../archive/open-archive.ts";
-import { checkBase } from "../archive/read-base.ts";
 import { inBatches } from "../stores/in-batches.ts";
 import { listNames, readWhole, type ArchiveStore } from "../stores/store.ts";
 import { isExpired, planPruning, type PruningPlan, type Retention } from "./plan-pruning.ts";
@@ -133,7 +133,7 @@ async function removeObjects(store: ArchiveStore, names: readonly string[]): Pro
     names.filter((name) => !isOfBase(name)),
     remove,
   );
-  // Without its manifest, a base is none.
+  // Manifests go first, because readers ignore a base without one.
   await inBatches(names.filter(isManifestName), remove);
   await inBatches(
     names.filter((name) => isOfBase(name) && !isManifestName(name)),

@@ -7,12 +7,12 @@ import type { Clock } from "../../base/index.ts";
 import { beginOf, type Manifest } from "../archive/manifest-format.ts";
 import type { ArchiverStatus } from "../archiver/archiver-status.ts";
 import type { ArchiverEvent } from "../archiver/archiver.ts";
+import type { ArchiverTask, UpkeepEvent } from "../archiver/upkeep-event.ts";
 import type { ArchiveStore } from "../stores/store.ts";
 import type { Drilled } from "./drill.ts";
 import type { Retention } from "./plan-pruning.ts";
 import { prune } from "./prune.ts";
 import type { Schedule } from "./schedule.ts";
-import type { ArchiverTask, UpkeepEvent } from "../archiver/upkeep-event.ts";
 
 interface DrillOrder {
   readonly ensemble: string;

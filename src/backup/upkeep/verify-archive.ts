@@ -6,7 +6,6 @@ import { describeFork, findFork } from "../archive/find-fork.ts";
 import { isLocked } from "../archive/log-content.ts";
 import { checkBase } from "../archive/read-base.ts";
 import { readSegments } from "../archive/read-logs.ts";
-import { compareZxids, spellMoment } from "../names/moment.ts";
 import {
   chainFrom,
   findKnownEnd,
@@ -16,6 +15,7 @@ import {
   type MomentRange,
 } from "../archive/restorable-moments.ts";
 import { Replay } from "../moments/rebuild-tree.ts";
+import { compareZxids, spellMoment } from "../names/moment.ts";
 import type { ArchiveStore } from "../stores/store.ts";
 
 /**
@@ -45,7 +45,7 @@ export async function verifyArchive(
       replay = next;
     } catch (error) {
       if (!(error instanceof UnusableObject)) throw error;
-      // The base before it stands in.
+      // Fall back to the previous base.
       await reader.reject(error.damage);
     }
     const limit = bases[index + 1]?.exactFrom ?? findKnownEnd(reader.archive);

@@ -7,7 +7,7 @@ import { addMemberCommand } from "../status/command.ts";
 import type { EndFlags, ListFlags } from "./run-sessions.ts";
 import type { TransferFlags } from "./run-transfer-leader.ts";
 
-export function registerSteering(program: Command, deps: CommandDeps): void {
+export function registerAdminCommands(program: Command, deps: CommandDeps): void {
   const sessions = addMemberCommand(program, "sessions")
     .summary("list the sessions of all servers")
     .description(

@@ -9,14 +9,14 @@ import { readCount } from "../shared/option-values.ts";
 import type { CommandDeps } from "../shared/output/command-deps.ts";
 import { Output } from "../shared/output/output.ts";
 import { formatTable } from "../shared/output/table.ts";
-import { withEnsemble, type SteerFlags } from "./with-ensemble.ts";
+import { withEnsemble, type AdminFlags } from "./with-ensemble.ts";
 
-export interface ListFlags extends SteerFlags {
+export interface ListFlags extends AdminFlags {
   readonly sort: SessionOrder;
   readonly limit?: string;
 }
 
-export interface EndFlags extends SteerFlags {
+export interface EndFlags extends AdminFlags {
   readonly dryRun?: boolean;
 }
 

@@ -4,9 +4,9 @@ import { EnsembleError, formatDuration } from "../../base/index.ts";
 import { readCount } from "../shared/option-values.ts";
 import type { CommandDeps } from "../shared/output/command-deps.ts";
 import { Output } from "../shared/output/output.ts";
-import { withEnsemble, type SteerFlags } from "./with-ensemble.ts";
+import { withEnsemble, type AdminFlags } from "./with-ensemble.ts";
 
-export interface TransferFlags extends SteerFlags {
+export interface TransferFlags extends AdminFlags {
   readonly to?: string;
 }
 

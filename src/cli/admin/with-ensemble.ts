@@ -9,7 +9,7 @@ import { targetByFlags, type MemberFlags } from "../shared/access/member-flags.t
 import type { CommandDeps } from "../shared/output/command-deps.ts";
 import type { OutputFlags } from "../shared/output/output.ts";
 
-export interface SteerFlags extends MemberFlags, OutputFlags {}
+export interface AdminFlags extends MemberFlags, OutputFlags {}
 
 const KINDS: Readonly<Record<ActionError["code"], ErrorKind>> = {
   badInput: "usage",
@@ -22,7 +22,7 @@ const KINDS: Readonly<Record<ActionError["code"], ErrorKind>> = {
 
 /** @throws EnsembleError, with `notServing` if no server serves. */
 export async function withEnsemble<Result>(
-  flags: SteerFlags,
+  flags: AdminFlags,
   deps: CommandDeps,
   work: (scope: ActionScope, serving: readonly Server[]) => Promise<Result>,
 ): Promise<Result> {

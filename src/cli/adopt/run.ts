@@ -152,9 +152,9 @@ export function formatFindings({ findings }: Pick<Adoption, "findings">): string
   return Object.entries(HEADINGS).flatMap(([kind, heading]) => {
     const lines = findings
       .filter((one) => one.kind === kind)
-      .flatMap(({ about, message, cure }) => [
+      .flatMap(({ about, message, cure: fix }) => [
         `  ${about}: ${message}`,
-        ...(cure ? [`    ${cure}`] : []),
+        ...(fix ? [`    ${fix}`] : []),
       ]);
     return lines.length === 0 ? [] : ["", heading, ...lines.map(escapeLine)];
   });

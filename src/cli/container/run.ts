@@ -27,11 +27,11 @@ export async function runContainer(
   deps: ContainerDeps,
 ): Promise<void> {
   const stopWanted = whenStopWanted(flags, deps);
-  const { file, like, source, warnings, rootUsers, ...wishes } = await prepareContainer(
+  const { file, like, source, warnings, rootUsers, ...prepared } = await prepareContainer(
     deps.env,
     flags,
   );
-  const level = (hasLevel ? undefined : wishes.logLevel) ?? flags.logLevel;
+  const level = (hasLevel ? undefined : prepared.logLevel) ?? flags.logLevel;
   const logger = deps.createLogger({ file: flags.logFile ?? null, level });
   // Bitnami's chart asks for errors only, but nothing may be dropped without a word.
   const teller = level === "error" ? deps.createLogger({ file: null, level: "warn" }) : logger;

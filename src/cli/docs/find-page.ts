@@ -46,7 +46,7 @@ export function findPage(given: string, names: readonly string[]): string {
 /** Returns the pages other than `found` whose path also ends with `given`. */
 export function findNamesakes(given: string, found: string, names: readonly string[]): string[] {
   const wanted = normalise(given);
-  // A whole path is not in doubt.
+  // A full path is not ambiguous.
   if (spell(found)[0] === wanted) return [];
   return names.filter((name) => name !== found && spell(name).includes(wanted));
 }

@@ -22,12 +22,12 @@ export function printReport(report: Report, paint: Paint, isVerbose = false): st
 }
 
 function printFinding({ check, docs }: CheckResult, finding: Finding, paint: Paint): string[] {
-  const { kind, servers, problem, cure } = finding;
+  const { kind, servers, problem, cure: fix } = finding;
   const mark = kind === "error" ? paint("bad", "✗ error") : paint("warning", "! warning");
   return [
     `${mark}  ${paint("strong", check)}  ${escapeLine(servers.join(", ")) || "the ensemble"}`,
     INDENT + sentence(problem),
-    `${INDENT}Fix: ${sentence(cure)} ${paint("weak", `→ ${toDocsCommand(docs)}`)}`,
+    `${INDENT}Fix: ${sentence(fix)} ${paint("weak", `→ ${toDocsCommand(docs)}`)}`,
   ];
 }
 

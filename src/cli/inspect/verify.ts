@@ -21,7 +21,7 @@ export interface VerifiedFolders {
   readonly keyFile?: string;
 }
 
-const NEXT_STEP = "Next: run 'ensemble doctor zoo.cfg', which names the cure for this server";
+const NEXT_STEP = "Next: run 'ensemble doctor zoo.cfg', which names the fix for this server";
 
 /** @throws InspectError `damaged` when a server would refuse the folders. */
 export async function verifyData(folders: VerifiedFolders, output: Output): Promise<void> {

@@ -31,7 +31,6 @@ export interface RestoreFlags extends MomentFlags {
   readonly replaces?: readonly string[];
 }
 
-/** One run of the command. */
 interface Run {
   readonly flags: RestoreFlags;
   readonly deps: CommandDeps;

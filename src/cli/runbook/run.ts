@@ -7,7 +7,7 @@ import {
   layOutRunbook,
   wrapText,
 } from "../../monitoring/index.ts";
-import type { Alert, Runbook, Whereabouts } from "../../monitoring/index.ts";
+import type { Alert, Runbook, RunbookContext } from "../../monitoring/index.ts";
 import type { CommandDeps } from "../shared/output/command-deps.ts";
 import { Output, type OutputFlags, type Paint } from "../shared/output/output.ts";
 import { formatTable } from "../shared/output/table.ts";
@@ -25,7 +25,7 @@ const WIDTH_MAX = 100;
 /** @throws EnsembleError `usage` for an unknown alert or a wrong flag. */
 export function runRunbook(name: string | undefined, flags: RunbookFlags, deps: CommandDeps): void {
   const output = new Output(flags, deps);
-  const whereabouts = readWhereabouts(flags);
+  const context = readContext(flags);
   if (name === undefined) {
     const alerts = alertsByUrgency().map(({ name, severity, condition }) => {
       return { name, severity, condition };
@@ -37,7 +37,7 @@ export function runRunbook(name: string | undefined, flags: RunbookFlags, deps: 
   // A terminal without a size reports 0 columns.
   const { columns = 0 } = deps.stdout;
   const width = columns > 0 ? Math.min(columns, WIDTH_MAX) : WIDTH_MAX;
-  output.result(buildRunbook(chooseAlert(name), whereabouts), (runbook, paint) =>
+  output.result(buildRunbook(chooseAlert(name), context), (runbook, paint) =>
     formatRunbook(runbook, paint, width),
   );
 }
@@ -54,7 +54,7 @@ function chooseAlert(name: string): Alert {
 }
 
 /** The values go into commands that people paste, so they must mean nothing to a shell. */
-function readWhereabouts({ server, kubernetes, pod }: RunbookFlags): Whereabouts {
+function readContext({ server, kubernetes, pod }: RunbookFlags): RunbookContext {
   if (kubernetes === undefined && pod === undefined) {
     if (server === undefined) return {};
     if (!/^[\w.:,[\]/-]+$/u.test(server)) {

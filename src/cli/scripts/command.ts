@@ -16,7 +16,6 @@ Exit codes:
   126  the command cannot be run
   127  the command was not found`;
 
-/** Adds the commands. */
 export function registerScripts(program: Command, deps: ScriptDeps): void {
   registerLock(program, deps);
   registerElect(program, deps);

@@ -14,7 +14,6 @@ import { loadLaunched } from "./load-launched.ts";
 
 /** Dependencies of the command, which the process provides. */
 export interface ServerDeps extends ServeDeps {
-  /** Prints a line for the user. */
   readonly print: (line: string) => void;
   /**
    * Checks for problems outside the configuration that would keep a server from starting, and

@@ -10,7 +10,6 @@ export interface StopOptions {
   readonly handsOver?: boolean;
 }
 
-/** A running server. */
 export interface RunningServer {
   /** The HTTP port for commands and probes; null when the server does not serve them. */
   readonly adminPort: number | null;

@@ -5,7 +5,6 @@
 import { formatHex, type Stat } from "../../wire/index.ts";
 import type { ShellArguments } from "./shell-command.ts";
 
-/** Returns the lines of a Stat. */
 export function formatStat(stat: Stat): string[] {
   return [
     `cZxid = ${formatHex(stat.czxid)}`,

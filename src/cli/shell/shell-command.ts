@@ -18,7 +18,6 @@ export interface ShellArguments {
   readonly rest: readonly string[];
 }
 
-/** A flag of a command. */
 export interface ShellFlag {
   /** With its hyphen, like "-s". */
   readonly name: string;
@@ -27,7 +26,6 @@ export interface ShellFlag {
   readonly text: string;
 }
 
-/** One command. */
 export interface ShellCommand {
   readonly name: CommandName;
   readonly flags?: readonly ShellFlag[];

@@ -50,7 +50,6 @@ const names: Readonly<Record<WatchEventType, string>> = {
   watchLost: "None",
 };
 
-/** Returns the lines of an event. */
 function formatEvent({ type, path }: WatchEvent): string[] {
   const state = type === "watchLost" ? "Closed" : "SyncConnected";
   return ["", "WATCHER::", "", `WatchedEvent state:${state} type:${names[type]} path:${path}`];

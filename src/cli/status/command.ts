@@ -16,7 +16,7 @@ export function registerStatus(program: Command, deps: CommandDeps): void {
         "Exit code: 0 well, 1 degraded or turned away, 4 down or out of reach.",
     )
     .option("-w, --watch", "keep looking, and print each change")
-    .option("--archiver <host:port>", "also judge archivers, by their health ports; commas between")
+    .option("--archiver <host:port>", "also check archivers, by their health ports; commas between")
     .action(async (flags: StatusFlags & MemberFlags) => {
       const { showStatus } = await import("./run.ts");
       await showStatus(await targetOf(flags), flags, deps);

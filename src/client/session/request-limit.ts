@@ -60,7 +60,7 @@ export class RequestLimit {
       loss.fail(loss.failure);
     } else if (this.#losses.push(loss) === 1) {
       // The other losses of the connection follow at once.
-      queueMicrotask(() => void this.#judge(closed.server));
+      queueMicrotask(() => void this.#evaluate(closed.server));
     }
   }
 
@@ -70,7 +70,7 @@ export class RequestLimit {
     for (const side of this.#sides) side.close();
   }
 
-  async #judge(server: ServerAddress): Promise<void> {
+  async #evaluate(server: ServerAddress): Promise<void> {
     const losses = this.#losses;
     this.#losses = [];
     const bytes = losses.reduce((most, { request }) => Math.max(most, requestBytesOf(request)), 0);

@@ -34,7 +34,7 @@ export class SessionSignal {
     if (this.#controller !== null) return this.#controller.signal;
     if (this.#leftMs() <= 0) return AbortSignal.abort(mayHaveEnded());
     this.#controller = new AbortController();
-    // Each hold of the client listens.
+    // Each held lock adds a listener, so there is no limit.
     setMaxListeners(0, this.#controller.signal);
     this.#sessionId = this.#session.sessionId;
     this.#arm();

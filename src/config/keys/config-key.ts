@@ -52,7 +52,6 @@ export interface ConfigKey {
   readonly takesUnit?: boolean;
   /** The default as written in the file, or described in words when it depends on other keys. */
   readonly default: string | null;
-  /** Unit of the value. */
   readonly unit?: string;
   /** Smallest and largest value accepted, inclusive. */
   readonly min?: number;

@@ -9,7 +9,7 @@ import { isPlainOrigin } from "../syntax/jvm-flags.ts";
 import { meaningOf } from "./property-meaning.ts";
 
 const PROTECTING = new Set([...SECURITY_KEYS, ...PORT_TLS_KEYS]);
-const CURE = "set it in SERVER_JVMFLAGS or with -D";
+const FIX = "set it in SERVER_JVMFLAGS or with -D";
 
 /**
  * Names the settings that come from less obvious places, and those that do not apply.
@@ -38,10 +38,10 @@ export function accountForFlags(source: ConfigSource, values: ConfigValues): Con
       warnings.push(values.warning("launcher", property, `has no effect: ${winner} sets it`));
     } else if (why !== undefined) {
       if (isMeant && PROTECTING.has(key)) {
-        const expected = `a plain assignment, because ${why}; or ${CURE}`;
+        const expected = `a plain assignment, because ${why}; or ${FIX}`;
         throw new ConfigError({ ...values.placeOf(property), expected });
       }
-      const remark = `has no effect: ${why}${source.isOwnFile === true ? "" : `; ${CURE}`}`;
+      const remark = `has no effect: ${why}${source.isOwnFile === true ? "" : `; ${FIX}`}`;
       warnings.push(values.warning("no_effect", property, remark));
     }
   }

@@ -35,7 +35,7 @@ export interface QuorumSaslSettings {
   readonly mechanism: QuorumDigest | QuorumKerberos;
 }
 
-interface Circumstances {
+interface SaslContext {
   readonly replicated: boolean;
   /** The host in this server's `server.N`. */
   readonly ownHost?: string | undefined;
@@ -65,7 +65,7 @@ const STEPS: readonly string[] = [ENABLE_KEY, LEARNER_KEY, SERVER_KEY];
  */
 export function readQuorumSasl(
   values: ConfigValues,
-  { replicated, ownHost, readFile }: Circumstances,
+  { replicated, ownHost, readFile }: SaslContext,
   warnings: ConfigWarning[],
 ): QuorumSaslSettings | null {
   const warn = (key: string, what: string): void => {

@@ -6,7 +6,6 @@ import { isUtf16 } from "../../base/index.ts";
 import { findConfigKey } from "../keys/index.ts";
 import { parseProperties } from "./properties.ts";
 
-/** An edit of a properties file. */
 export interface PropertiesEdit {
   /** Name of the file, for messages. */
   readonly file: string;

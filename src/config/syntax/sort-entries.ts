@@ -11,7 +11,6 @@ import type { Property } from "./properties.ts";
 import { readOwnValue, readValue } from "./read-value.ts";
 import { generalWarning, type ConfigWarning, type WarningCode } from "../config-warning.ts";
 
-/** The results of the sorting. */
 export interface Sorting {
   readonly values: ConfigValues;
   /** Lines of members: `server.N`, `group.N` and `weight.N`. */

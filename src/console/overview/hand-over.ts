@@ -21,8 +21,8 @@ export function offerHandOver({
   if (leader === null) return { unknown: "No server is known to lead" };
   const index = members.findIndex(({ id, role }) => id === leader && role === "leader");
   if (reportOf(probes[index])?.hasDetails !== true) return { unknown: APACHE_CANNOT_HAND_OVER };
-  const hindrance = pasts[index]?.hindrance ?? null;
-  if (hindrance !== null) return { unknown: `The leader cannot be asked, because ${hindrance}` };
+  const blocker = pasts[index]?.blocker ?? null;
+  if (blocker !== null) return { unknown: `The leader cannot be asked, because ${blocker}` };
   const targets = members.flatMap(({ id, votes, problem }) => {
     if (id === null || id === leader || !votes) return [];
     // The leader waits for a target that is behind.

@@ -28,7 +28,7 @@ type Ask = <Name extends AdminName>(
 export class MemberPast {
   readonly samples = new MemberSamples();
   /** Why the member does not tell its past; null if it does, or does not answer. */
-  hindrance: string | null = null;
+  blocker: string | null = null;
   readonly #clock: Clock;
   readonly #events: EventList;
   #retryAtMs = -Infinity;
@@ -49,18 +49,18 @@ export class MemberPast {
     this.#reading = report && monitor ? { atMs, report, monitor } : undefined;
     if (report === undefined) {
       // The admin port of a stopped server has no fault of its own.
-      if (this.hindrance !== APACHE) this.hindrance = null;
+      if (this.blocker !== APACHE) this.blocker = null;
       this.#retryAtMs = -Infinity;
       return false;
     }
     const ask: Ask = async (name, parameters = {}) => {
       const answer = await askOwnAdmin(probe.member, report, name, { ...options, parameters });
       if (answer.ok) return answer.value;
-      this.hindrance = answer.message;
+      this.blocker = answer.message;
       this.#retryAtMs = this.#clock.monotonicMs() + RETRY_MS;
       return null;
     };
-    if (!report.hasDetails) this.hindrance = APACHE;
+    if (!report.hasDetails) this.blocker = APACHE;
     const isDue = report.hasDetails && this.#clock.monotonicMs() >= this.#retryAtMs;
     if (isDue && (await this.#fetch(ask, probe.member.name, report.id))) return true;
     if (before && this.#reading) this.#compare(before, this.#reading);
@@ -92,7 +92,7 @@ export class MemberPast {
         outstanding: lists.outstanding[index] ?? null,
       });
     }
-    [this.#sampledAtMs, this.hindrance] = [nowMs, null];
+    [this.#sampledAtMs, this.blocker] = [nowMs, null];
     return true;
   }
 

@@ -45,10 +45,10 @@ function describePlots({ atMs, status, pasts }: StatusSnapshot): Plots {
   const linesOf = (figure: Figure) =>
     pasts.map(({ samples }) => samples.lineOf(figure, steps, nowSecond));
   const sampled = status.members.flatMap((member, index) => {
-    const { hindrance } = pasts[index]!;
-    return hindrance === null ? [] : { title: titleOf(member), hindrance };
+    const { blocker } = pasts[index]!;
+    return blocker === null ? [] : { title: titleOf(member), blocker };
   });
-  const missing = [...Map.groupBy(sampled, ({ hindrance }) => hindrance)].map(([why, members]) => {
+  const missing = [...Map.groupBy(sampled, ({ blocker }) => blocker)].map(([why, members]) => {
     const who = members.map(({ title }) => title).join(", ");
     return { unknown: `${who}: plots and events only while this page is open, because ${why}.` };
   });

@@ -98,7 +98,7 @@ export function wordEvent(reported: unknown, id: number | null): Wording | null 
   }
 }
 
-/** Returns the cause of an election. A server that has stood still cannot judge the others. */
+/** Returns the cause of an election. A stalled server cannot tell whether others failed. */
 function why(event: v.InferOutput<typeof serverEvent> & { kind: "looking" }): string {
   if (event.stood_still) return ": it stood still itself";
   if (event.reason === "") return "";

@@ -2,7 +2,7 @@
 import { ZkError, type EnsembleClient } from "../../client/index.ts";
 import type { NodeReader } from "../../recipes/index.ts";
 import type { Stat } from "../../wire/index.ts";
-import { unlessDenied, type Follower } from "../tree/follower.ts";
+import { unlessDenied, type NodeWatcher } from "../tree/node-watcher.ts";
 import type { Listings } from "../tree/listings.ts";
 
 const VALUE_BYTES_MAX = 16_384;
@@ -25,11 +25,11 @@ export function readOnce(client: EnsembleClient): NodeReader {
 
 /** Returns a reader that asks the servers only for changes, and for listings that are too old. */
 export function readLive(
-  { follower, client, listings }: Following,
+  { watcher, client, listings }: Following,
   listingAgeMsMax: number,
 ): NodeReader {
   const stat = (path: string, ageMsMax = NODE_AGE_MS_MAX) =>
-    orMissing(follower.stat(path, ageMsMax));
+    orMissing(watcher.stat(path, ageMsMax));
   return {
     stat,
     has: async (path) => (await stat(path)) !== null,
@@ -40,13 +40,13 @@ export function readLive(
     async data(path) {
       const node = await stat(path);
       if (!isSmall(node)) return null;
-      return (await orMissing(follower.data(path, node)))?.bytes ?? null;
+      return (await orMissing(watcher.data(path, node)))?.bytes ?? null;
     },
   };
 }
 
 export interface Following {
-  readonly follower: Follower;
+  readonly watcher: NodeWatcher;
   readonly client: EnsembleClient;
   readonly listings: Listings;
 }

@@ -3,7 +3,7 @@ import { recognize, type Shape } from "../../recipes/index.ts";
 import type { InputOf } from "../api/call.ts";
 import type { RecipeList, RecipeView, recipeCalls } from "../api/recipes.ts";
 import type { Context, Handlers } from "../handler.ts";
-import { Follower } from "../tree/follower.ts";
+import { NodeWatcher } from "../tree/node-watcher.ts";
 import { Listings } from "../tree/listings.ts";
 import { readLive, type Following } from "./readers.ts";
 import { Scans } from "./scans.ts";
@@ -24,13 +24,13 @@ function followRecipes(
 ): AsyncIterable<RecipeList | null> {
   const [scans, listings] = [context.ensemble.part(Scans), context.ensemble.part(Listings)];
   const text = filter.toLowerCase();
-  return Follower.follow(context, async (follower, client) => {
-    if ((await follower.stat(path, Infinity)) === null) return null;
+  return NodeWatcher.follow(context, async (watcher, client) => {
+    if ((await watcher.stat(path, Infinity)) === null) return null;
     const { shapes, progress: scan } = scans.get(client, path);
     const matches = shapes.filter((shape) => shape.path.toLowerCase().includes(text));
     const from = startOfPage({ from: wanted, count: RECIPE_ROWS }, matches.length);
     const views = matches.slice(from, from + RECIPE_ROWS).map((shape) => {
-      return viewLive({ follower, client, listings }, shape, SUMMARY, context);
+      return viewLive({ watcher, client, listings }, shape, SUMMARY, context);
     });
     return {
       scan,
@@ -52,8 +52,8 @@ function followRecipe(
     waiting: { from: waitingFrom, count: RECIPE_ROWS },
   };
   let shape: Shape | null = null;
-  return Follower.follow(context, async (follower, client) => {
-    const following = { follower, client, listings };
+  return NodeWatcher.follow(context, async (watcher, client) => {
+    const following = { watcher, client, listings };
     const reader = readLive(following, LISTING_AGE_MS_MAX);
     // A lock that nobody holds has no nodes, but is still the lock that the user has opened.
     shape = (await recognize(reader, path, await reader.children(path))) ?? shape;

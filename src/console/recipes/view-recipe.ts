@@ -74,7 +74,7 @@ async function readEntry(
   const node = joinPath(folder, name);
   const stat = await reader.stat(node);
   if (stat === null) return null;
-  // A claim stands for its item.
+  // In a queue, use the item's node instead of the claim's.
   const path = shape.kind === "queue" ? joinPath(shape.folder, name) : node;
   const access = isWriter(name) ? "write" : "read";
   return {

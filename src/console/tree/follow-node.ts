@@ -4,7 +4,7 @@ import { formatHex, permLetters, type Acl, type Stat } from "../../wire/index.ts
 import type { AclEntry, NodeView } from "../api/tree.ts";
 import { ConsoleError } from "../console-error.ts";
 import type { Context } from "../handler.ts";
-import { Follower, unlessDenied } from "./follower.ts";
+import { NodeWatcher, unlessDenied } from "./node-watcher.ts";
 import { toValue } from "./node-value.ts";
 
 const AGE_MS_MAX = 1000;
@@ -17,8 +17,8 @@ export function followNode(
   const { lacks } = context.caller;
   let access: AclAndStat | ZkError | undefined;
   let accessKey = "";
-  return Follower.follow(context, async (follower, client) => {
-    const stat = await follower.stat(path, AGE_MS_MAX);
+  return NodeWatcher.follow(context, async (watcher, client) => {
+    const stat = await watcher.stat(path, AGE_MS_MAX);
     if (stat === null) return null;
     if (stat instanceof ZkError) throw new ConsoleError("notAllowed", CLOSED.unknown);
     const key = `${stat.czxid}/${stat.aversion}`;
@@ -30,7 +30,7 @@ export function followNode(
     if (lacks.read !== undefined) {
       return { ...shown, ...describeStat(stat), value: { unknown: lacks.read } };
     }
-    const data = await follower.data(path, stat);
+    const data = await watcher.data(path, stat);
     if (!(data instanceof ZkError)) {
       return { ...shown, ...describeStat(data.stat), value: toValue(data.bytes) };
     }

@@ -3,7 +3,7 @@ import { ZkError, type EnsembleClient } from "../../client/index.ts";
 import type { InputOf } from "../api/call.ts";
 import type { Row, RowWindow, treeCalls } from "../api/tree.ts";
 import type { Context } from "../handler.ts";
-import { Follower, unlessDenied } from "./follower.ts";
+import { NodeWatcher, unlessDenied } from "./node-watcher.ts";
 import { Listings } from "./listings.ts";
 import { previewOf } from "./node-value.ts";
 import { Unfolded, type Place } from "./unfolded.ts";
@@ -19,34 +19,34 @@ export function followRows(
 ): AsyncIterable<RowWindow> {
   const listings = context.ensemble.part(Listings);
   const showsValues = context.caller.lacks.read === undefined;
-  const list = async (follower: Follower, client: EnsembleClient, path: string) => {
-    const stat = await follower.stat(path, OPEN_AGE_MS_MAX);
+  const list = async (watcher: NodeWatcher, client: EnsembleClient, path: string) => {
+    const stat = await watcher.stat(path, OPEN_AGE_MS_MAX);
     if (stat === null || stat instanceof ZkError) return [];
     const names = await unlessDenied(listings.get(client, path, stat));
     return names instanceof ZkError ? [] : [[path, names] as const];
   };
-  return Follower.follow(context, async (follower, client) => {
-    const listed = await Promise.all(open.map((path) => list(follower, client, path)));
+  return NodeWatcher.follow(context, async (watcher, client) => {
+    const listed = await Promise.all(open.map((path) => list(watcher, client, path)));
     const unfolded = new Unfolded(new Map(listed.flat()));
     const { total } = unfolded;
     const first = Math.max(0, Math.min(from, total - count));
     const places = Array.from({ length: Math.min(count, total) }, (_, at) => {
       return unfolded.at(first + at);
     });
-    const rows = await Promise.all(places.map((place) => readRow(follower, place, showsValues)));
+    const rows = await Promise.all(places.map((place) => readRow(watcher, place, showsValues)));
     return { total, from: first, rows, selected: unfolded.indexOf(selected) };
   });
 }
 
-async function readRow(follower: Follower, place: Place, showsValue: boolean): Promise<Row> {
-  const stat = await follower.stat(place.path, ROW_AGE_MS_MAX);
+async function readRow(watcher: NodeWatcher, place: Place, showsValue: boolean): Promise<Row> {
+  const stat = await watcher.stat(place.path, ROW_AGE_MS_MAX);
   const empty = { ...place, children: 0, bytes: 0, isEphemeral: false, preview: null };
   if (stat === null) return { ...empty, problem: "deleted" };
   if (stat instanceof ZkError) return { ...empty, problem: "closed by its ACL" };
   const { numChildren: children, dataLength: bytes, ephemeralOwner } = stat;
   const row = { ...empty, children, bytes, isEphemeral: ephemeralOwner !== 0n, problem: null };
   if (!showsValue || bytes === 0 || bytes > PREVIEW_BYTES_MAX) return row;
-  const data = await follower.data(place.path, stat);
+  const data = await watcher.data(place.path, stat);
   if (!(data instanceof ZkError)) return { ...row, preview: previewOf(data.bytes) };
   return { ...row, problem: data.code === "noNode" ? "deleted" : "closed by its ACL" };
 }

@@ -41,12 +41,12 @@ export const NEEDS_ENSEMBLE = new UnavailableFact(
   "name running servers with --server, and give --tls if they need it",
 );
 
-export function error(about: Named, problem: string, cure: string): Finding {
-  return { kind: "error", servers: namesOf(about), problem, cure };
+export function error(about: Named, problem: string, fix: string): Finding {
+  return { kind: "error", servers: namesOf(about), problem, cure: fix };
 }
 
-export function warning(about: Named, problem: string, cure: string): Finding {
-  return { kind: "warning", servers: namesOf(about), problem, cure };
+export function warning(about: Named, problem: string, fix: string): Finding {
+  return { kind: "warning", servers: namesOf(about), problem, cure: fix };
 }
 
 /** Marks findings as the matter of an alert, so that the alert is not reported a second time. */
@@ -72,7 +72,6 @@ export function optional<Fact>(fact: Known<Fact>): Fact | undefined {
   return fact instanceof UnavailableFact ? undefined : fact;
 }
 
-/** Returns the file and all servers. */
 export function subjectsOf({ file, servers }: Facts): Subject[] {
   return file === null ? [...servers] : [file, ...servers];
 }

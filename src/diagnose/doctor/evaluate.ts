@@ -1,6 +1,6 @@
 /** Runs the checks on the facts, and makes one report of their outcomes. It does no I/O. */
 import { capitalise } from "../../base/index.ts";
-import { describeCure, type AlertName } from "../../health/index.ts";
+import { describeFix, type AlertName } from "../../health/index.ts";
 import { withAbsentMembers } from "./absent-servers.ts";
 import { CHECK_NAMES } from "./check-names.ts";
 import type { Check, Finding, NotChecked, Outcome } from "./check.ts";
@@ -127,7 +127,7 @@ function withAlerts(check: string, own: readonly Outcome[], { status }: Facts): 
     if (isFound || (CHECK_OF.get(alert) ?? "service") !== check) return [];
     const about = server === null ? [] : { name: server };
     const report = isFault ? error : warning;
-    return { ...report(about, capitalise(message), capitalise(describeCure(alert))), alert };
+    return { ...report(about, capitalise(message), capitalise(describeFix(alert))), alert };
   });
   return [...own, ...added];
 }

@@ -29,7 +29,7 @@ export interface Facts {
   readonly file: FileFacts | null;
   /** The members of a running ensemble, dead ones too; empty if no ensemble was asked. */
   readonly servers: readonly ServerFacts[];
-  /** The judgement of `ensemble status` on these servers; null without servers. */
+  /** The evaluation of `ensemble status` on these servers; null without servers. */
   readonly status: Status | null;
   readonly tree: Known<TreeFacts>;
 }

@@ -47,7 +47,7 @@ export function adviseOnAlerts({ members, alerts, dataRoom }: Known): string[] {
 function adviseOnMembers({ members }: Known, areOthersUnknown: boolean): string[] {
   const troubled = members
     .flatMap(({ problem, ...member }) => (problem === null ? [] : { ...member, problem }))
-    // A fault has the step of its alert.
+    // The advice for a fault comes from its alert.
     .filter(({ problem }) => !isFault(problem))
     .sort((left, right) => rankOf(left.problem) - rankOf(right.problem));
   const hasLeader = members.some(({ role }) => role === "leader" || role === "standalone");

@@ -1,4 +1,4 @@
-/** Judges an archiver by its page `/status`, as the alerts about backups do. */
+/** Evaluates an archiver by its page `/status`, as the alerts about backups do. */
 import * as v from "valibot";
 import { askPage, type AskOptions } from "../../admin/index.ts";
 import { formatAddress, formatDuration } from "../../base/index.ts";

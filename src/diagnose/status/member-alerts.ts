@@ -1,6 +1,6 @@
 /** Collects the conditions of alerts that hold on the members. No I/O. */
 import { numberOf } from "../../admin/index.ts";
-import { describeCure, judgeMember, judgementOf, type Concern } from "../../health/index.ts";
+import { describeFix, evaluateHealth, findAlertEntry, type Concern } from "../../health/index.ts";
 import { leaderOf, reportOf, type Observation, type Probe } from "./gather-status.ts";
 import type { MemberAlert, MemberStatus } from "./status-result.ts";
 
@@ -38,7 +38,7 @@ export function listAlerts(
   const all = observation.probes.flatMap((probe, index) => {
     if (members[index]?.problem === "otherEnsemble") return [];
     return concernsOf(probe, observation).map((concern) => {
-      const isShared = judgementOf(concern.alert)?.isShared === true;
+      const isShared = findAlertEntry(concern.alert)?.isShared === true;
       return { ...concern, server: isShared ? null : probe.member.name };
     });
   });
@@ -51,12 +51,12 @@ export function listAlerts(
     .sort((left, right) => Number(right.isFault) - Number(left.isFault));
 }
 
-/** Returns the step for an alert, with the member and the cure. */
+/** Returns the step for an alert, with the member and the fix. */
 export function stepForAlert({ alert, message }: MemberAlert, who: string | null): string {
-  return `${who === null ? "" : `look at ${who}, because `}${message}: ${describeCure(alert)}`;
+  return `${who === null ? "" : `look at ${who}, because `}${message}: ${describeFix(alert)}`;
 }
 
-/** A server that does not judge itself is judged by `srvr` and `mntr`, without its past. */
+/** A server that reports no alerts is evaluated by `srvr` and `mntr`, without a history. */
 function reported(probe: Probe): readonly Concern[] {
   const report = reportOf(probe);
   if (report === undefined) return [];
@@ -65,7 +65,7 @@ function reported(probe: Probe): readonly Concern[] {
   const read = (name: string): number => numberOf(monitor.get(name)) ?? 0;
   const shareOf = (used: string, limit: string): number =>
     read(limit) > 0 ? read(used) / read(limit) : 0;
-  return judgeMember({
+  return evaluateHealth({
     atMs: 0,
     hasOtherData: read("digest_mismatches_count") > 0,
     outstanding: report.outstanding ?? 0,

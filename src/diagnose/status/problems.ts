@@ -1,12 +1,12 @@
 /** What can be wrong with one member: the words for the table, and the step that fixes it. */
-import { describeCure, type AlertName } from "../../health/index.ts";
+import { describeFix, type AlertName } from "../../health/index.ts";
 
 /** The words for a problem. `who` is the member, such as "server 2 (zk2:2181)". */
 type Wording = readonly [state: string, step: (who: string) => string];
 
 const readLog = (who: string): string => `wait for ${who}; if this lasts, read its log`;
 
-const cureOf = (alert: AlertName) => (who: string) => `look at ${who}: ${describeCure(alert)}`;
+const fixOf = (alert: AlertName) => (who: string) => `look at ${who}: ${describeFix(alert)}`;
 
 /** In the order in which to deal with them: causes come before their effects. */
 const wordings = {
@@ -101,11 +101,11 @@ const wordings = {
     (who) => `check that ${who} reaches the other servers' quorum and election ports`,
   ],
   notServing: ["does not serve", (who) => `read the log of ${who}`],
-  otherData: ["other data", cureOf("EnsembleTreesDiffer")],
-  hadOtherData: ["had other data", cureOf("EnsembleHistoryDamaged")],
-  diskNearlyFull: ["disk nearly full", cureOf("EnsembleVolumeFills")],
-  certificateExpired: ["certificate expired", cureOf("EnsembleCertificateExpires")],
-  crlExpired: ["CRL expired", cureOf("EnsembleCrlExpires")],
+  otherData: ["other data", fixOf("EnsembleTreesDiffer")],
+  hadOtherData: ["had other data", fixOf("EnsembleHistoryDamaged")],
+  diskNearlyFull: ["disk nearly full", fixOf("EnsembleVolumeFills")],
+  certificateExpired: ["certificate expired", fixOf("EnsembleCertificateExpires")],
+  crlExpired: ["CRL expired", fixOf("EnsembleCrlExpires")],
   fault: ["has a fault", (who) => `read the log of ${who}`],
 } as const satisfies Record<string, Wording>;
 

@@ -12,6 +12,6 @@ export interface Finding {
   readonly cure: string;
 }
 
-export function finding(kind: Finding["kind"], about: string, message: string, cure = ""): Finding {
-  return { kind, about, message, cure };
+export function finding(kind: Finding["kind"], about: string, message: string, fix = ""): Finding {
+  return { kind, about, message, cure: fix };
 }

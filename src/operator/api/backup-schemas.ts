@@ -3,7 +3,6 @@
  * and restores. Kubernetes checks the objects, so the operator reads them without another check.
  */
 import { BACKUP_STATUS, RESTORE_STATUS, SCHEDULE_STATUS, STORE_STATUS } from "./backup-status.ts";
-import { ADDITION_FIELDS } from "./pod-additions.ts";
 import {
   required,
   preset,
@@ -20,6 +19,7 @@ import {
   handedOn,
 } from "./fields.ts";
 import type { Field, Value } from "./fields.ts";
+import { ADDITION_FIELDS } from "./pod-additions.ts";
 
 const STORE = objectName("The EnsembleBackupStore, in the same namespace.");
 const ENSEMBLE = objectName("The Ensemble, in the same namespace.");
@@ -202,7 +202,6 @@ const RESTORE_SPEC = choice(
   MOMENT_RULES,
 );
 
-/** A kind for backups. */
 export interface BackupKind {
   readonly kind: string;
   readonly plural: string;
@@ -218,7 +217,6 @@ const PHASE = ["Phase", "string", ".status.phase"] as const;
 const OF = ["Ensemble", "string", ".spec.ensemble"] as const;
 const TIME = ["Time", "date", ".status.time"] as const;
 
-/** All kinds for backups. */
 export const BACKUP_KINDS: readonly BackupKind[] = [
   {
     kind: "EnsembleBackupStore",

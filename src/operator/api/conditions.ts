@@ -246,7 +246,6 @@ const TABLE = {
   ...FEATURE_CONDITIONS,
 } as const satisfies Readonly<Record<string, ConditionRow>>;
 
-/** The name of a condition. */
 export type ConditionType = keyof typeof TABLE;
 
 /** Every condition by its type, in the order in which they are shown. */

@@ -7,7 +7,6 @@
 import type { EnsembleSpec } from "./spec-schema.ts";
 import type { EnsembleStatus } from "./status-schema.ts";
 
-/** Group and version of the API. */
 export const API_VERSION = "ensemble.dev/v1";
 
 /** The kind of the object that describes an ensemble. */

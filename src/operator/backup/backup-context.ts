@@ -2,8 +2,8 @@
 import type { KubeClient, KubeObject, ObjectCache } from "../../kube/index.ts";
 import type { Timers } from "../../system/index.ts";
 import type { BackupSpec, StoreSpec } from "../api/backup-schemas.ts";
-import type { MomentSpec } from "../api/spec-schema.ts";
 import { readFields, type Ensemble } from "../api/index.ts";
+import type { MomentSpec } from "../api/spec-schema.ts";
 import { findAdditionProblems } from "../desired/addition-problems.ts";
 import type { BackupContext } from "../desired/backup-children.ts";
 import { RESERVED_IN_BACKUPS } from "../desired/backup-pods.ts";
@@ -12,7 +12,6 @@ import { readOwner, readStatus } from "./backup-object.ts";
 import type { OwnedChildren } from "./owned-children.ts";
 import { BACKUP, STORE } from "./resources.ts";
 
-/** The tools of the reconcilers. */
 export interface BackupTools {
   readonly client: KubeClient;
   readonly cache: ObjectCache;

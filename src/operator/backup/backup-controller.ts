@@ -13,9 +13,9 @@ import type {
 } from "../../kube/index.ts";
 import type { RestoreSpec } from "../api/backup-schemas.ts";
 import { recordEvent } from "../objects/record-event.ts";
+import { ENSEMBLE } from "../objects/resources.ts";
 import { OperatorError } from "../operator-error.ts";
 import type { OfferedRestore } from "../plan/ensemble-wanted.ts";
-import { ENSEMBLE } from "../objects/resources.ts";
 import { Refusal, type BackupTools } from "./backup-context.ts";
 import { readOwner, report, warningOf, type Report } from "./backup-object.ts";
 import { askPod } from "./backup-pods.ts";

@@ -5,8 +5,7 @@ import { readAnswer } from "../../system/index.ts";
 import { BACKUP_CONTAINER, BACKUP_PORT } from "../desired/backup-pods.ts";
 import { nodeNameOf } from "../objects/cluster-reader.ts";
 import { commandErrorOf } from "../objects/pod-failures.ts";
-import { conditionOf, containerOf, statusOf } from "../objects/pod-status.ts";
-import type { Explained } from "../objects/pod-status.ts";
+import { conditionOf, containerOf, statusOf, type Explained } from "../objects/pod-status.ts";
 
 const ANSWER_MS_MAX = 5000;
 

@@ -2,8 +2,8 @@
 import { KubeError, type KubeObject } from "../../kube/index.ts";
 import { API_VERSION } from "../api/ensemble.ts";
 import { readFields } from "../api/index.ts";
-import { awaitsFirstData, readRecord } from "../plan/record.ts";
 import { FIELD_MANAGER } from "../objects/resources.ts";
+import { awaitsFirstData, readRecord } from "../plan/record.ts";
 import type { BackupTools } from "./backup-context.ts";
 import { RESTORE } from "./resources.ts";
 

@@ -5,11 +5,11 @@
 import { KubeError } from "../../kube/index.ts";
 import type { KubeClient, KubeObject, Manifest, ObjectCache } from "../../kube/index.ts";
 import type { OptionalObject } from "../desired/backup-monitoring.ts";
-import { OperatorError } from "../operator-error.ts";
 import { AppliedChildren, marked } from "../objects/applied-children.ts";
 import { isOwnedBy } from "../objects/child-writer.ts";
 import { FreshReader } from "../objects/cluster-reader.ts";
 import { FIELD_MANAGER, MONITORING } from "../objects/resources.ts";
+import { OperatorError } from "../operator-error.ts";
 import { childType } from "./resources.ts";
 
 export class OwnedChildren {

@@ -13,14 +13,14 @@ import { buildOffer, offerAddress, offerName } from "../desired/backup-children.
 import type { BackupOwner } from "../desired/backup-children.ts";
 import { buildBackupPolicy } from "../desired/backup-policy.ts";
 import { isFormer } from "../desired/member-orders.ts";
-import { isBeingDeleted } from "../objects/cluster-reader.ts";
-import { isPodReady } from "../objects/pod-status.ts";
-import type { Recorded } from "../plan/ensemble-observed.ts";
-import { awaitsFirstData, readRecord } from "../plan/record.ts";
 import { isOwnedBy } from "../objects/child-writer.ts";
+import { isBeingDeleted } from "../objects/cluster-reader.ts";
 import { addFinalizer, hasFinalizer, removeFinalizer } from "../objects/finalizer.ts";
 import { findMountFailure } from "../objects/pod-failures.ts";
+import { isPodReady } from "../objects/pod-status.ts";
 import { ENSEMBLE } from "../objects/resources.ts";
+import type { Recorded } from "../plan/ensemble-observed.ts";
+import { awaitsFirstData, readRecord } from "../plan/record.ts";
 import { findEnsemble, findMoment, type BackupTools } from "./backup-context.ts";
 import { readOwner, readStatus, type Report } from "./backup-object.ts";
 import { findPod, troubleOf } from "./backup-pods.ts";

@@ -4,8 +4,8 @@
  */
 import { folderOf } from "../../backup/index.ts";
 import type { KubeObject, Manifest } from "../../kube/index.ts";
-import type { ArchiveStatus } from "../api/backup-status.ts";
 import type { RestoreSpec } from "../api/backup-schemas.ts";
+import type { ArchiveStatus } from "../api/backup-status.ts";
 import { BACKUP_CONTAINER } from "../desired/backup-pods.ts";
 import { hashOf } from "../objects/applied-children.ts";
 import { isBeingDeleted } from "../objects/cluster-reader.ts";

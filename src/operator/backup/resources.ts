@@ -27,7 +27,6 @@ export const CACHED_TYPES: readonly CachedType[] = [
   ...[...CHILDREN, POD].map((type) => ({ type, labelSelector: OURS })),
 ];
 
-/** Returns the type of a child. */
 export function childType(kind: string): ResourceType {
   const type = CHILDREN.find((candidate) => candidate.kind === kind);
   if (type === undefined) throw new TypeError(`${kind} is no kind of child`);

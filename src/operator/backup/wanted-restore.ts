@@ -6,10 +6,10 @@ import type { KubeObject } from "../../kube/index.ts";
 import type { RestoreSpec } from "../api/backup-schemas.ts";
 import { readFields, type Ensemble } from "../api/index.ts";
 import { offerAddress } from "../desired/backup-children.ts";
+import { isOwnedBy } from "../objects/child-writer.ts";
 import { isBeingDeleted, ownersOf } from "../objects/cluster-reader.ts";
 import type { OfferedRestore } from "../plan/ensemble-wanted.ts";
 import { awaitsFirstData, readRecord } from "../plan/record.ts";
-import { isOwnedBy } from "../objects/child-writer.ts";
 import { readOwner, readStatus } from "./backup-object.ts";
 
 /** Returns the data of the oldest restore that has read its archive and has the user's consent. */

@@ -7,9 +7,9 @@ import { KubeError, SECRET, type KubeObject } from "../../kube/index.ts";
 import type { Owner } from "../desired/index.ts";
 import { memberTlsName, ownAuthorityName, requiredHost, tlsEntries } from "../desired/tls.ts";
 import type { TlsUse } from "../desired/tls.ts";
-import { OperatorError } from "../operator-error.ts";
 import { assertOurs } from "../objects/child-writer.ts";
 import { annotationsOf, type ClusterReader } from "../objects/cluster-reader.ts";
+import { OperatorError } from "../operator-error.ts";
 import { StoreError, checkStores, parseStores, type StoreEntries, type Stores } from "./stores.ts";
 
 /** A Secret from which members get a certificate. */

@@ -18,8 +18,8 @@ import {
   type TlsUse,
 } from "../desired/tls.ts";
 import { renderSettings } from "../member-settings.ts";
-import type { CertificateAction } from "../plan/ensemble-action.ts";
 import { annotationsOf } from "../objects/cluster-reader.ts";
+import type { CertificateAction } from "../plan/ensemble-action.ts";
 import { issueLeaf, issueRoot } from "./issue.ts";
 import { TLS_NOTES, type Mounted, type Source, type TlsSecrets } from "./read-secrets.ts";
 import { formatCertificates, formatKey, type KeyStore } from "./stores.ts";

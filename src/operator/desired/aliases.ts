@@ -3,8 +3,7 @@
  * import has ended, because the old servers need them until then. From that moment, an old server
  * that starts again is found neither by the other old servers nor by clients.
  */
-import { buildChild, memberLabels } from "./child.ts";
-import type { KubeObject, Owner, SpecObject } from "./child.ts";
+import { buildChild, memberLabels, type KubeObject, type Owner, type SpecObject } from "./child.ts";
 import { port } from "./services.ts";
 
 /** Annotation of a Service: the name of the ensemble that may take it over. */

@@ -11,13 +11,13 @@
  */
 import { hashText } from "../../base/index.ts";
 import type { Ensemble } from "../api/ensemble.ts";
+import { loginSettings } from "../login-settings.ts";
 import {
   withMetrics,
   mergeSettings,
   renderSettings,
   withoutLiveSettings,
 } from "../member-settings.ts";
-import { loginSettings } from "../login-settings.ts";
 import { MEMBER_PORTS, buildChild, type KubeObject, type Owner } from "./child.ts";
 import { memberHost, serverLine, wantedIds, type MemberRole } from "./member-names.ts";
 import { formatRecoveryOrder, formatStagingOrder, formatSwitchOrder } from "./member-orders.ts";
@@ -33,7 +33,6 @@ export interface EnsembleIdentity {
   readonly operatorDigest: string;
 }
 
-/** The settings of all members. */
 export interface MemberSettings {
   /** The text of a `zoo.cfg` that lists no members. */
   readonly text: string;
@@ -105,7 +104,6 @@ export interface ConfigMapOptions {
   readonly switchEpoch?: number | undefined;
 }
 
-/** Returns the ConfigMap. */
 export function buildConfigMap(
   owner: Owner,
   options: ConfigMapOptions,

@@ -80,7 +80,7 @@ export async function removeStaged(dataDir: string, kept: string | null): Promis
   await remove();
   for (const name of await data.names()) {
     if (!name.startsWith(WHOLE_PREFIX) || name === `${WHOLE_PREFIX}${kept ?? ""}`) continue;
-    // Half of it must not pass for the whole after a crash.
+    // Rename it first, so that a crash leaves no partial data under the final name.
     await data.rename(name, ARRIVING);
     await remove();
   }

@@ -52,7 +52,7 @@ export class MemberPorts {
     if (this.#isAllowed || pods.length === 0) return;
     const { cluster } = this.#target;
     const checks = pods.map(({ name }) => checkForwarding(cluster, name, MEMBER_PORTS.admin));
-    // If all fail, the first reason stands for all.
+    // If all fail, report the first reason.
     await Promise.any(checks).catch(() => checks[0]);
     this.#isAllowed = true;
   }

@@ -69,7 +69,6 @@ const MOMENT_MS = 4_000;
 
 const PASSWORD_BYTES = 24;
 
-/** An ensemble of local processes. */
 export class LocalEnsemble {
   readonly #options: LocalEnsembleOptions;
   readonly #folder: LocalFolder;

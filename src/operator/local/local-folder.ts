@@ -42,7 +42,6 @@ export interface LocalFolderOptions {
 
 const STATE_FILE = "ensemble.json";
 
-/** An open folder. */
 export class LocalFolder {
   readonly #options: LocalFolderOptions;
   readonly #lock: FolderLock;

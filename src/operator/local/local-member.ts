@@ -13,10 +13,8 @@ import { servesMetrics, type MemberPaths } from "./member-files.ts";
 import { MemberProcess, lastConsoleLine } from "./member-process.ts";
 import type { ProcessEnd, ServerCommand } from "./member-process.ts";
 
-/** The role that a member reports. */
 export type ReportedRole = ObservedReport["role"];
 
-/** An event in the life of a member. */
 export type MemberEvent =
   | { readonly kind: "memberStarted"; readonly id: number; readonly pid: number | null }
   | { readonly kind: "memberStopping"; readonly id: number }
@@ -59,7 +57,6 @@ export interface LocalMemberOptions {
 /** Milliseconds of service after which earlier failures are forgotten. */
 const STABLE_MS = 10_000;
 
-/** One member. */
 export class LocalMember {
   readonly #options: LocalMemberOptions;
   #process: MemberProcess | null = null;
@@ -163,7 +160,6 @@ export class LocalMember {
     this.#options.onEvent({ kind: "memberStopping", id: this.#options.paths.id });
   }
 
-  /** Kills its process. */
   kill(): void {
     this.#process?.kill();
     // Restart the grace period, because the kernel may need a moment to end the process.

@@ -25,7 +25,6 @@ export interface ProcessEnd {
   readonly signal: string | null;
 }
 
-/** A started process. */
 export class MemberProcess {
   readonly #child: ChildProcess;
   /** Whether it was asked to stop, so that its end is not a failure. */
@@ -79,7 +78,6 @@ export class MemberProcess {
     this.#child.kill("SIGTERM");
   }
 
-  /** Kills the process. */
   kill(): void {
     this.#isStopping = true;
     this.#child.kill("SIGKILL");

@@ -4,9 +4,9 @@
  * nothing.
  */
 import { dialledHost } from "../../system/ports/index.ts";
-import type { EnsembleObserved, Membership, ObservedReport } from "../plan/ensemble-observed.ts";
-import type { EnsembleTarget, MemberAccess } from "../members/member-access.ts";
 import { findFileProblems, needsOf } from "../member-file-problems.ts";
+import type { EnsembleTarget, MemberAccess } from "../members/member-access.ts";
+import type { EnsembleObserved, Membership, ObservedReport } from "../plan/ensemble-observed.ts";
 import { areChildrenCurrent, isFounding, type ChildDecisions } from "./local-children.ts";
 import { findLocalFile } from "./local-files.ts";
 import type { LocalFolder } from "./local-folder.ts";

@@ -19,7 +19,6 @@ import { toMemberState, type MemberState } from "./member-state.ts";
 import { changeMembership, readMembership, type EnsembleAccess } from "./membership.ts";
 import { operatorCredentials } from "./operator-digest.ts";
 
-/** Ports of a member. */
 export interface MemberPorts {
   readonly admin: number;
   readonly client: number;

@@ -9,9 +9,9 @@ import type { Ensemble } from "../api/index.ts";
 import { SUCCESSOR, successorOf } from "../desired/aliases.ts";
 import { memberLabels } from "../desired/child.ts";
 import { OperatorError } from "../operator-error.ts";
+import { isMarked, marked, type AppliedChildren } from "./applied-children.ts";
 import { FreshReader, labelsOf, ownersOf } from "./cluster-reader.ts";
 import { FIELD_MANAGER, UNWATCHED, childType } from "./resources.ts";
-import { isMarked, marked, type AppliedChildren } from "./applied-children.ts";
 
 /** The ensemble that owns the children. */
 export interface ChildOwner {

@@ -63,7 +63,6 @@ export class FreshReader implements ClusterReader {
   }
 }
 
-/** Returns an object's labels. */
 export function labelsOf(metadata: KubeObject["metadata"]): Readonly<Record<string, unknown>> {
   const labels = metadata["labels"];
   return typeof labels === "object" && labels !== null ? (labels as Record<string, unknown>) : {};

@@ -6,12 +6,10 @@
 import type { KubeClient, KubeObject, ResourceType } from "../../kube/index.ts";
 import { ENSEMBLE, FIELD_MANAGER, FINALIZER } from "./resources.ts";
 
-/** Whether an object has the finalizer. */
 export function hasFinalizer(object: KubeObject): boolean {
   return finalizersOf(object).includes(FINALIZER);
 }
 
-/** Adds the finalizer to an object. */
 export async function addFinalizer(
   client: KubeClient,
   { apiVersion, kind, metadata }: KubeObject,

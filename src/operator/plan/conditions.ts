@@ -37,7 +37,6 @@ import { planSaslStep } from "./sasl-steps.ts";
 import { membersToReload } from "./settings.ts";
 import { planTlsStage } from "./tls-stages.ts";
 
-/** A fact for each of the conditions. */
 export type ConditionFacts = {
   readonly [
     T in Exclude<

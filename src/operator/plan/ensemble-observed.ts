@@ -131,7 +131,6 @@ export type PodTrouble =
   | "foreignVolume"
   | "crashLooping";
 
-/** A pod as it is now. */
 export interface ObservedPod {
   readonly uid: string;
   /** Terminating from the request to delete the pod until it is gone. */
@@ -278,7 +277,6 @@ export interface ObservedNode {
   readonly podUid: string | null;
 }
 
-/** One member as it is now. */
 export interface ObservedMember {
   readonly sid: number;
   readonly pod: ObservedPod | null;
@@ -294,7 +292,6 @@ export interface ObservedMember {
   readonly settingsDigest?: string | undefined;
 }
 
-/** An ensemble as it is now. */
 export interface EnsembleObserved {
   readonly recorded: Recorded;
   readonly children: ObservedChildren;

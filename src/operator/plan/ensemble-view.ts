@@ -4,7 +4,6 @@
  * the voter must have all data, be in the leader's epoch, and lag little behind.
  */
 import { isMajority } from "../../base/index.ts";
-import type { EnsembleWanted } from "./ensemble-wanted.ts";
 import type {
   Component,
   EnsembleObserved,
@@ -12,6 +11,7 @@ import type {
   ObservedMember,
   Sizes,
 } from "./ensemble-observed.ts";
+import type { EnsembleWanted } from "./ensemble-wanted.ts";
 
 /** Transactions that a healthy member may be behind, because reports are from different moments. */
 const LAG_MAX = 1000;

@@ -30,7 +30,6 @@ export interface OfferedRestore {
   readonly ensembleUid: string | null;
 }
 
-/** The wanted TLS. */
 export interface WantedTls {
   /** Null if the specification asks neither for TLS nor against it. */
   readonly asked: boolean | null;
@@ -42,7 +41,6 @@ export interface WantedTls {
   readonly overlapMs: number;
 }
 
-/** The wanted state of an ensemble. */
 export interface EnsembleWanted {
   /** The name by which users know a member. @default its id */
   readonly nameOf?: (sid: number) => string;

@@ -152,8 +152,8 @@ export function planTakeOver(view: EnsembleView): EnsembleStep | null {
   const joining = members
     .filter((sid) => !isCommitted(committed, sid))
     .map((sid) => ({ sid, role: roleOf(sid) }));
-  const [hindrance] = joining.flatMap(({ sid }) => whyNotJoining(view, sid) ?? []);
-  if (hindrance !== undefined) return wait(hindrance);
+  const [blocker] = joining.flatMap(({ sid }) => whyNotJoining(view, sid) ?? []);
+  if (blocker !== undefined) return wait(blocker);
   const leaving = [...committed.voters, ...committed.observers].filter(
     (sid) => !members.includes(sid),
   );

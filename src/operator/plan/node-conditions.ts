@@ -3,7 +3,7 @@ import { isMajority } from "../../base/index.ts";
 import type { ConditionFact } from "../api/conditions.ts";
 import type { ObservedMember } from "./ensemble-observed.ts";
 import { memberOf, nameMembers, sidsOf, type EnsembleView } from "./ensemble-view.ts";
-import { findHindrance, isStranded, type Hindrance } from "./relocate.ts";
+import { findBlocker, isStranded, type Blocker } from "./relocate.ts";
 
 const VOTERS_MIN = 3;
 
@@ -16,13 +16,13 @@ export function describeLostNodes(view: EnsembleView): string | null {
     Map.groupBy(lost, ({ node }) => node.name),
     ([node, members]) => `Node ${node} is lost, with ${namesOf(view, members)}`,
   );
-  const outlooks = new Set(lost.map((one) => describeOutlook(view, findHindrance(view, one))));
+  const outlooks = new Set(lost.map((one) => describeOutlook(view, findBlocker(view, one))));
   return [...places, ...outlooks].join(". ");
 }
 
-function describeOutlook({ wanted }: EnsembleView, hindrance: Hindrance | null): string {
+function describeOutlook({ wanted }: EnsembleView, blocker: Blocker | null): string {
   if (wanted.isPaused) return "No member is replaced while the ensemble is paused";
-  switch (hindrance) {
+  switch (blocker) {
     case "notAsked":
       return "To replace a member, use kubectl ensemble move, or spec.placement.replaceLostMembers";
     case "tooEarly":

@@ -10,8 +10,8 @@
  * joins as a new one.
  */
 import { isMajority } from "../../base/index.ts";
-import type { ReasonOf } from "../api/conditions.ts";
 import { formatHex } from "../../wire/index.ts";
+import type { ReasonOf } from "../api/conditions.ts";
 import { planMarking } from "./adopt.ts";
 import type { EnsembleStep } from "./ensemble-action.ts";
 import type { ObservedMember, Recorded, RecordedRecovery } from "./ensemble-observed.ts";
@@ -134,11 +134,11 @@ function findObstacle(view: EnsembleView, consent: RecoveryConsent): RecoveryFac
     const message = "There is a leader, so there is nothing to recover: remove spec.recovery";
     return { reason: "NothingLost", message };
   }
-  return findUnfitness(view, consent) ?? findOthers(view, consent);
+  return whyIneligible(view, consent) ?? findOthers(view, consent);
 }
 
 /** Returns why the member cannot be the survivor; null if it can. */
-function findUnfitness(
+function whyIneligible(
   { observed }: EnsembleView,
   { survivor, zxid }: RecoveryConsent,
 ): RecoveryFact | null {

@@ -34,7 +34,7 @@ interface Placed extends ObservedMember {
 }
 
 /** Why a member on a lost node is not replaced now. */
-export type Hindrance = "notAsked" | "tooEarly" | "noMajority" | "noFence";
+export type Blocker = "notAsked" | "tooEarly" | "noMajority" | "noFence";
 
 /** Returns the next step for members that must leave their nodes; null if there is none now. */
 export function planRelocation(view: EnsembleView): EnsembleStep | null {
@@ -73,7 +73,7 @@ export function isStranded(view: EnsembleView, member: ObservedMember): member i
 }
 
 /** Returns what keeps a stranded member from being replaced; null if nothing does. */
-export function findHindrance(view: EnsembleView, member: Placed): Hindrance | null {
+export function findBlocker(view: EnsembleView, member: Placed): Blocker | null {
   const { replaceAfterMs = null } = view.wanted;
   const { pod, node } = member;
   if (!isToMove(member) && !isFencedByAny(view, pod.uid)) {
@@ -89,14 +89,14 @@ function planRescue(view: EnsembleView, member: Placed): EnsembleStep | null {
   const { sid, pod, node, claims } = member;
   const name = nameMembers(view, [sid]);
   const reason = `${name} is replaced, because its node ${node.name} is lost`;
-  const hindrance = findHindrance(view, member);
+  const blocker = findBlocker(view, member);
   if (member === view.leader) {
     // Only the kubelet is gone. Once the pod is evicted, it cannot be asked to hand over.
-    if (hindrance === "notAsked") return null;
+    if (blocker === "notAsked") return null;
     const why = `${name} leads on the lost node ${node.name}, so another member takes over`;
     return planHandOver(view, sid, { reason: why, progress: "Healing", mayLead: () => true });
   }
-  if (hindrance !== null) return null;
+  if (blocker !== null) return null;
   const fence = node.podUid === null ? null : planFence(view, node.podUid, reason);
   if (fence !== null) return fence;
   const isPlaced = pod.uid === node.podUid;
@@ -114,7 +114,8 @@ function planMove(view: EnsembleView, member: ObservedMember): EnsembleStep | nu
   const { sid, claims } = member;
   const claim = isToMove(member) ? nextClaim(claims) : undefined;
   if (claim === undefined) return planNewClaims(view, member);
-  // The volume has the former data of a restore, and the switch should find a voter to spare.
+  // Move no member while a restore is staged: its volume keeps the replaced data, and the switch
+  // should survive the failure of a voter.
   if ((view.observed.recorded.staging ?? null) !== null && !isVolumeLeaving(member)) return null;
   const leaving = view.observed.members.filter(isVolumeLeaving).map((one) => one.sid);
   const others = [...awaitedVoters(view), ...endingMembers(view), ...leaving];

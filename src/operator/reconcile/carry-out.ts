@@ -8,17 +8,17 @@ import { KubeError, CLAIM, POD, STATEFUL_SET, type KubeClient } from "../../kube
 import { writeTlsSecret } from "../certificates/write-secrets.ts";
 import { podName } from "../desired/member-names.ts";
 import type { MemberAccess } from "../members/member-access.ts";
-import type { EnsembleAction } from "../plan/ensemble-action.ts";
-import type { Component, Sizes } from "../plan/ensemble-observed.ts";
 import type { AppliedChildren } from "../objects/applied-children.ts";
 import { putChild } from "../objects/child-writer.ts";
+import { removeFinalizer } from "../objects/finalizer.ts";
+import { MARK_MANAGER } from "../objects/resources.ts";
+import type { EnsembleAction } from "../plan/ensemble-action.ts";
+import type { Component, Sizes } from "../plan/ensemble-observed.ts";
 import type { GrowthRefusals } from "./children/growth-refusals.ts";
 import { compareChildren, isVital, liveOf } from "./children/live-children.ts";
 import { growClaim } from "./children/volumes.ts";
-import { removeFinalizer } from "../objects/finalizer.ts";
 import { formatMarks } from "./observe/claim-marks.ts";
 import type { Observation } from "./observe/observe.ts";
-import { MARK_MANAGER } from "../objects/resources.ts";
 
 /** The tools to carry out actions with. */
 export interface CarryOutOptions {

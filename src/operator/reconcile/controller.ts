@@ -16,8 +16,8 @@ import type { Timers } from "../../system/index.ts";
 import { aliasNames, type Aliases } from "../desired/aliases.ts";
 import type { MemberAccess } from "../members/member-access.ts";
 import { CachedReader, FreshReader } from "../objects/cluster-reader.ts";
-import { Reconciler, type ReconcilerOptions } from "./reconciler.ts";
 import { CACHED_TYPES, ENSEMBLE, ownerOf } from "../objects/resources.ts";
+import { Reconciler, type ReconcilerOptions } from "./reconciler.ts";
 
 /** Ensembles that are reconciled at the same time. They mostly wait for answers. */
 export const WORKERS_MAX = 8;

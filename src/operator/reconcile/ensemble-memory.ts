@@ -5,14 +5,13 @@
 import type { KubeObject } from "../../kube/index.ts";
 import { KnownSecrets } from "../certificates/known-secrets.ts";
 import { FailedHandOvers, KnownMembership } from "../members/index.ts";
-import { hasQuorum, type EnsembleView } from "../plan/ensemble-view.ts";
 import { AppliedChildren } from "../objects/applied-children.ts";
+import { hasQuorum, type EnsembleView } from "../plan/ensemble-view.ts";
 import type { ChildTrouble, PutAside } from "./children/child-trouble.ts";
 import { GrowthRefusals } from "./children/growth-refusals.ts";
 import type { ImportLogin } from "./observe/import-secret.ts";
 import { KnownFiles } from "./observe/known-files.ts";
 
-/** The memory of one ensemble. */
 export interface EnsembleMemory {
   /** The uid of the object that this memory is about. */
   readonly uid: string;

@@ -1,9 +1,9 @@
 /** Decides whether an object is new, so that `spec.placement` is on unless it says otherwise. */
 import { zoneSpread } from "../desired/placement.ts";
 import { componentLabels } from "../desired/pod-template.ts";
+import { canonicalJson } from "../objects/canonical-json.ts";
 import { isBeingDeleted } from "../objects/cluster-reader.ts";
 import { componentOf } from "../plan/ensemble-view.ts";
-import { canonicalJson } from "../objects/canonical-json.ts";
 import type { Observation } from "./observe/observe.ts";
 
 /** Decides once, before anything is created. Pods of a former object are not replaced for it. */

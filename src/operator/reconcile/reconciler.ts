@@ -5,12 +5,15 @@
  * the current state.
  */
 import type { Logger } from "../../base/index.ts";
-import { KubeError, nameOf } from "../../kube/index.ts";
+import { KubeError, nameOf, type EventNote } from "../../kube/index.ts";
 import type { EventRecorder, KubeClient, KubeObject, WorkResult } from "../../kube/index.ts";
 import type { Timers } from "../../system/index.ts";
 import { readEnsemble, readFields, type Ensemble } from "../api/index.ts";
 import type { MemberAccess } from "../members/member-access.ts";
+import { isBeingDeleted, type ClusterReader, type FullName } from "../objects/cluster-reader.ts";
+import { addFinalizer, hasFinalizer, removeFinalizer } from "../objects/finalizer.ts";
 import { recordEvent } from "../objects/record-event.ts";
+import { ENSEMBLE } from "../objects/resources.ts";
 import { OperatorError } from "../operator-error.ts";
 import type { EnsembleStep } from "../plan/ensemble-action.ts";
 import { viewEnsemble } from "../plan/ensemble-view.ts";
@@ -32,17 +35,10 @@ import {
   rememberWrite,
   type EnsembleMemory,
 } from "./ensemble-memory.ts";
-import { addFinalizer, hasFinalizer, removeFinalizer } from "../objects/finalizer.ts";
-import { isBeingDeleted, type ClusterReader, type FullName } from "../objects/cluster-reader.ts";
 import { readImportLogin } from "./observe/import-secret.ts";
 import { KnownNodes } from "./observe/known-nodes.ts";
 import { observe, type Observation, type ObserveOptions } from "./observe/observe.ts";
 import { OtherOperators } from "./observe/other-operators.ts";
-import { ENSEMBLE } from "../objects/resources.ts";
-import { describeAction, describeFailure } from "./status/action-events.ts";
-import { StatusKeeper } from "./status/status-keeper.ts";
-import { findUnsupported } from "./unsupported.ts";
-import { wantedOf } from "./wanted.ts";
 import {
   AFTER_CONFLICT_MS,
   IDLE_MS,
@@ -53,6 +49,10 @@ import {
   IMPATIENCE_MS,
   POLL_MS,
 } from "./requeue-times.ts";
+import { describeAction, describeFailure } from "./status/action-events.ts";
+import { StatusKeeper } from "./status/status-keeper.ts";
+import { findUnsupported } from "./unsupported.ts";
+import { wantedOf } from "./wanted.ts";
 
 /** The dependencies and settings of a reconciler. */
 export interface ReconcilerOptions {
@@ -130,12 +130,7 @@ export class Reconciler {
     if (memory.leftTo !== operator) {
       const note = `Operator ${operator} manages this ensemble: use one operator per namespace`;
       const reason = "ManagedByAnother";
-      recordEvent(this.#options.events, object, {
-        type: "Warning",
-        reason,
-        action: "Observe",
-        note,
-      });
+      this.#record(object, { type: "Warning", reason, action: "Observe", note });
       memory.leftTo = operator;
     }
     return { requeueAfterMs: IDLE_MS };
@@ -275,11 +270,7 @@ export class Reconciler {
       case "recordSasl":
       case "recordTls":
         // The record was written with the status.
-        recordEvent(
-          this.#options.events,
-          observation.object,
-          describeAction(observation.ensemble, step),
-        );
+        this.#record(observation.object, describeAction(observation.ensemble, step));
         return { requeueAfterMs: AFTER_ACTION_MS };
       default:
         memory.waitingSinceMs = null;
@@ -317,17 +308,13 @@ export class Reconciler {
       if (error instanceof KubeError) {
         memory.vitalTrouble = { reason: "ObjectRefused", message: error.said };
       }
-      recordEvent(this.#options.events, observation.object, describeFailure(step, error));
+      this.#record(observation.object, describeFailure(step, error));
       if (!isRefusal) throw error;
       logger.warn("Action refused", { action, error });
       memory.importLogin = null;
       return { requeueAfterMs: AFTER_REFUSAL_MS };
     }
-    recordEvent(
-      this.#options.events,
-      observation.object,
-      describeAction(observation.ensemble, step),
-    );
+    this.#record(observation.object, describeAction(observation.ensemble, step));
     return { requeueAfterMs: AFTER_ACTION_MS };
   }
 
@@ -340,8 +327,12 @@ export class Reconciler {
   #tellTaken(object: KubeObject, message: string): ChildTrouble {
     const reason = "NameTaken";
     const note = { type: "Warning", reason, action: "ApplyChild", note: message } as const;
-    recordEvent(this.#options.events, object, note);
+    this.#record(object, note);
     return { reason, message };
+  }
+
+  #record(object: KubeObject, note: EventNote | null): void {
+    recordEvent(this.#options.events, object, note);
   }
 
   /** Reads the current ensemble, which must still be the object that was planned for. */

@@ -1,7 +1,7 @@
 /** Converts a specification to the planner's input. */
-import type { EnsembleSpec } from "../api/spec-schema.ts";
 import type { Ensemble } from "../api/index.ts";
 import { replaceAfterSecondsOf } from "../api/placement.ts";
+import type { EnsembleSpec } from "../api/spec-schema.ts";
 import { TLS_DEFAULTS } from "../api/tls-schema.ts";
 import { podName } from "../desired/member-names.ts";
 import { askedTls, findTlsKeys } from "../desired/tls.ts";

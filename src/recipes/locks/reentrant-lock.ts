@@ -3,8 +3,7 @@
  * work of `run` is here: with all that it calls, awaits or starts.
  */
 import { AsyncLocalStorage } from "node:async_hooks";
-import { checkArgument, is } from "../../client/index.ts";
-import type { EnsembleClient, RequestOptions } from "../../client/index.ts";
+import { checkArgument, is, type EnsembleClient, type RequestOptions } from "../../client/index.ts";
 import { checkPlace, signalOf } from "../checks.ts";
 import type { Hold } from "../hold.ts";
 import type { AcquireOptions } from "./contend.ts";

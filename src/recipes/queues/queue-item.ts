@@ -210,7 +210,7 @@ class Claim {
     const [{ client }, path, { signal }] = [this.#place, this.#item, this.#removal];
     try {
       await keepLooking(client, path, signal, async (watch) => {
-        // The item's own `done` needs no look.
+        // A change by the item's own `done` needs no new read.
         await this.#finishing;
         if (this.#isDone || signal.aborted) return false;
         return (await client.exists(path, { watch }))?.czxid === this.#node.stat.czxid;

@@ -21,7 +21,6 @@ const recovering: ReadinessCause = {
   message: "The server is reading its snapshot and its log",
 };
 
-/** The probes of one server. */
 export class Probes {
   readonly #facts: ServerFacts;
   readonly #readiness: Readiness;

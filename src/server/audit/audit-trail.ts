@@ -41,7 +41,7 @@ export interface AuditedRequest {
 }
 
 /** The change that a request asks for. */
-interface Wish {
+interface Change {
   readonly operation: string;
   readonly path?: string;
   readonly znodeType?: string | undefined;
@@ -53,7 +53,7 @@ interface Wish {
   readonly znodeTypes?: readonly (string | undefined)[];
 }
 
-interface Entry extends Wish {
+interface Entry extends Change {
   readonly xid: number;
   readonly session: string;
   readonly user: string | undefined;
@@ -111,7 +111,7 @@ export class AuditTrail {
     const operation = operations.get(type);
     if (operation === undefined) return;
     const entry: Entry = {
-      ...readWish(type, operation, body),
+      ...readChange(type, operation, body),
       xid,
       session: formatHex(sessionId),
       user: formatUsers(authInfo),
@@ -169,8 +169,8 @@ export class AuditTrail {
       // Checks are not recorded. Like ZooKeeper, this records only creates, deletes and setData
       // here.
       if (operation === undefined || operation === "setAcl") continue;
-      const wish = { operation, znodeType: entry.znodeTypes?.[index] };
-      this.#record(entry, wish, { path: pathOf(txn), err: 0 });
+      const change = { operation, znodeType: entry.znodeTypes?.[index] };
+      this.#record(entry, change, { path: pathOf(txn), err: 0 });
     }
   }
 
@@ -189,7 +189,7 @@ export class AuditTrail {
 
   #record(
     { session, user, ip }: Entry,
-    { operation, znodeType, acl }: Wish,
+    { operation, znodeType, acl }: Change,
     { path, err }: { readonly path: string | undefined; readonly err: number },
   ): void {
     const result = err === 0 ? "success" : "failure";
@@ -205,7 +205,7 @@ export class AuditTrail {
  * Reads the requested change from a request body. If the body cannot be read, the change is
  * unknown, but the request fails anyway.
  */
-function readWish(type: number, operation: string, body: Buffer): Wish {
+function readChange(type: number, operation: string, body: Buffer): Change {
   const reader = new JuteReader(body);
   try {
     if (isCreateOp(type)) {

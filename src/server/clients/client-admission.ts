@@ -74,7 +74,7 @@ export class ClientAdmission {
   }
 }
 
-/** Each cause has a message of its own, because the cures differ. */
+/** Each cause has a message of its own, because the fixes differ. */
 function explainRefusal({ readOnly }: ConnectRequest, state: ServiceState): string {
   if (state.isReadOnly && readOnly !== true) {
     return "Refusing client: this server has no quorum, and the client does not accept read-only";

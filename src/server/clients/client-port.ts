@@ -9,7 +9,6 @@ export interface ClientPortOptions {
   /** Port 0 means any free port. */
   readonly endpoint: Endpoint;
   readonly backlog: number | null;
-  /** Whether TCP keep-alive is on. */
   readonly tcpKeepAlive: boolean;
   /** Leaves new sockets unread, so that they can go to another thread. */
   readonly pauseOnConnect: boolean;

@@ -7,7 +7,6 @@ import type { Meter } from "../accounts/index.ts";
 import type { ServerMetrics } from "../metrics/index.ts";
 import type { ConnectionActivity, ConnectionStatistics } from "../metrics/statistics.ts";
 
-/** Counters for replies. */
 export interface ReplyCounters {
   readonly statistics: ConnectionStatistics;
   readonly metrics: ServerMetrics;

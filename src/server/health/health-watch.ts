@@ -1,6 +1,6 @@
-/** Keeps the past of a server's figures, and judges them as the alerts do. A restart empties it. */
+/** Keeps a history of a server's figures in memory, and evaluates it as the alerts do. */
 import type { Clock } from "../../base/index.ts";
-import { judgeMember, type Concern, type Vitals } from "../../health/index.ts";
+import { evaluateHealth, type Concern, type Vitals } from "../../health/index.ts";
 
 export interface VitalsSource {
   /** Notes what lasts only for moments. It is called once a second, and must be cheap. */
@@ -58,7 +58,7 @@ export class HealthWatch {
 
   /** Returns the conditions that hold now. */
   concerns(nameOf?: (path: string) => string): Concern[] {
-    const concerns = judgeMember(this.#read(), this.#past, nameOf);
+    const concerns = evaluateHealth(this.#read(), this.#past, nameOf);
     const nowMs = this.#clock.monotonicMs();
     for (const [key, { isFault, lastMs }] of this.#seen) {
       if (nowMs - lastMs >= (isFault ? FAULT_MS : WARNING_MS)) this.#seen.delete(key);

@@ -1,4 +1,4 @@
-/** Reads the figures by which a server is judged, from the sources of its metrics. */
+/** Reads the figures by which a server is evaluated, from the sources of its metrics. */
 import { getHeapStatistics } from "node:v8";
 import { nullLogger, type Clock, type Summary } from "../../base/index.ts";
 import { LIMITS, type Vitals } from "../../health/index.ts";
@@ -18,7 +18,7 @@ export interface VitalsReaderOptions {
 const MEASURE_EVERY_MS = 1000;
 /** A disk may hang, and callers take a server for frozen if it answers late. */
 const PATIENCE_MS = 200;
-/** The past keeps these for a day. */
+/** The metrics history stores these paths for a day, so keep few. */
 const PATHS_MAX = 10;
 
 export class VitalsReader implements VitalsSource {

@@ -9,7 +9,6 @@ const TXN_FRAME_BYTES = 64;
 /** Leaves room for what encryption adds in a log. */
 const LOGGED_BYTES_MAX = TXN_BYTES_MAX - 1024;
 
-/** The configured limits. */
 export interface NodeLimitSettings {
   readonly enforceQuota: boolean;
   /** Most bytes of a session's ephemeral paths; null for as many as every member can read. */

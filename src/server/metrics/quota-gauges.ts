@@ -13,7 +13,6 @@ export interface QuotaGauge {
   readonly bytesUsage: number;
 }
 
-/** Returns the quotas of a tree. */
 export function readQuotaGauges({ quotas }: DataTree): readonly QuotaGauge[] {
   const byNamespace = new Map<string, string>();
   for (const path of [...quotas.paths].sort()) {

@@ -107,7 +107,6 @@ export interface DiskSources {
   recount(): Promise<void>;
 }
 
-/** The sources of all metrics. */
 export interface MetricSources {
   readonly disk: DiskSources;
   readonly counters: ServerMetrics;

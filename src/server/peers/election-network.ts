@@ -36,7 +36,6 @@ export interface ElectionNetworkOptions {
   /** Whether servers that are not among `peers` may connect. */
   readonly takesJoiners: boolean;
   readonly connectTimeoutMs: number;
-  /** Whether TCP keep-alive is on. */
   readonly tcpKeepAlive: boolean;
   /** Resolves the host names of peers. @default the system's resolver */
   readonly lookup?: LookupFunction | undefined;

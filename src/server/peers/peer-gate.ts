@@ -69,7 +69,7 @@ export class PeerGate implements PeerTransport {
       const fields = { host: to.host, port: to.port, reason: explainDialError(error) };
       log.warn("Cannot connect to a server with TLS", fields);
     };
-    // A server that is down is no matter of TLS.
+    // Only errors after the TCP connection count as TLS failures.
     socket.once("connect", () => socket.once("error", failed));
     socket.once("secureConnect", () => {
       socket.off("error", failed);

@@ -148,7 +148,6 @@ async function replaceSecret(
   await folder.replaceBytes(name, bytes);
 }
 
-/** The details of an edit. */
 interface StaticConfigEdit {
   /** The name of the edited file, for messages. */
   readonly file: string;

@@ -9,7 +9,8 @@
 import { assert } from "../../base/index.ts";
 import { CONFIG_PATH, type DataTree, type PrepareRequest } from "../../tree/index.ts";
 import { PacketType, RECORD_HEAD_BYTES, payloadEnd, snapshotPieces } from "../../wire/index.ts";
-import type { Handicap, LinkPacket, Notification, Run, SnapshotTaker } from "../../wire/index.ts";
+import type { LinkPacket, Notification, Run, SnapshotTaker } from "../../wire/index.ts";
+import type { Ineligibility } from "../../wire/index.ts";
 import { DigestRequest, isEmptyReady, type Dial } from "../../zab/index.ts";
 import type { LinkId, Lookup, Peer, PeerEvent, Ready, Replacement, Send } from "../../zab/index.ts";
 import type { DigestHistory } from "./digest-history.ts";
@@ -49,7 +50,7 @@ export class Replica {
     this.#options = options;
     this.#listener = listener;
     this.peer = options.peer;
-    this.peer.findHandicap = () => this.#findHandicap();
+    this.peer.findIneligibility = () => this.#findIneligibility();
     this.turns = new Turns(options.clock, {
       begin: (nowMs) => this.peer.setTime(nowMs),
       work: (nowMs) => this.#work(nowMs),
@@ -96,7 +97,7 @@ export class Replica {
   }
 
   /** Why this server should not be given the lead, as far as its disk and its tree go. */
-  #findHandicap(): Handicap | undefined {
+  #findIneligibility(): Ineligibility | undefined {
     if (this.#disk.condition.isFull || this.#options.lacksRoom()) return "disk-full";
     return this.#repair.differs ? "other-data" : undefined;
   }
@@ -106,7 +107,6 @@ export class Replica {
     return this.#state.digests;
   }
 
-  /** The condition of the disk. */
   get diskCondition(): DiskCondition {
     return this.#disk.condition;
   }

@@ -35,15 +35,15 @@ export function bestKeys(
   end: End,
   { nowMs, trusted = [], hosts = [] }: Demands,
 ): readonly KeyPair[] {
-  const wishes: ((pair: KeyPair) => boolean)[] = [
+  const preferences: ((pair: KeyPair) => boolean)[] = [
     ({ own }) => isMeantFor(own, end),
     ({ own }) => isValidAt(own, nowMs),
     ({ key }) => isStrong(key),
     (pair) => anchorsOf(pair, trusted).length > 0,
     ({ own }) => hosts.some((host) => namesHost(own, host)),
   ];
-  return wishes.reduce((left, wish) => {
-    const granted = left.length > 1 ? left.filter(wish) : left;
+  return preferences.reduce((left, preference) => {
+    const granted = left.length > 1 ? left.filter(preference) : left;
     return granted.length > 0 ? granted : left;
   }, keys);
 }

@@ -9,7 +9,7 @@ import type { AccessAudit } from "../audit/index.ts";
 import { isValidAt } from "./certificate-chains.ts";
 import { FileChanges } from "./file-changes.ts";
 import { findFlaws, type Flaw } from "./flaws.ts";
-import { chooseKeys, loadTlsFiles, type Occasion, type TlsFiles } from "./tls-files.ts";
+import { chooseKeys, loadTlsFiles, type CheckContext, type TlsFiles } from "./tls-files.ts";
 
 /** The ports that share a set of files. */
 export type TlsUse = "client" | "quorum" | "admin" | "metrics";
@@ -82,9 +82,9 @@ export class Credentials<Settings extends TlsSettings = TlsSettings> {
   }
 
   #load(): TlsFiles {
-    const occasion = this.#occasion();
-    const files = loadTlsFiles(this.settings, occasion);
-    this.#grounds.set(files, groundsOf(files, occasion));
+    const checkContext = this.#checkContext();
+    const files = loadTlsFiles(this.settings, checkContext);
+    this.#grounds.set(files, groundsOf(files, checkContext));
     return files;
   }
 
@@ -98,12 +98,12 @@ export class Credentials<Settings extends TlsSettings = TlsSettings> {
 
   #withBestKeys(files: TlsFiles): TlsFiles {
     if (files.keys.length === 1) return files;
-    const occasion = this.#occasion();
-    const grounds = groundsOf(files, occasion);
+    const checkContext = this.#checkContext();
+    const grounds = groundsOf(files, checkContext);
     if (this.#grounds.get(files) === grounds) return files;
     this.#grounds.set(files, grounds);
     try {
-      const next = chooseKeys(this.settings, files, occasion);
+      const next = chooseKeys(this.settings, files, checkContext);
       this.#grounds.set(next, grounds);
       return choiceOf(next) === choiceOf(files) ? files : next;
     } catch (error) {
@@ -112,7 +112,7 @@ export class Credentials<Settings extends TlsSettings = TlsSettings> {
     }
   }
 
-  #occasion(): Occasion {
+  #checkContext(): CheckContext {
     const { clock, hosts } = this.#options;
     return { nowMs: clock.wallMs(), hosts: hosts?.() ?? [] };
   }
@@ -144,7 +144,7 @@ export class Credentials<Settings extends TlsSettings = TlsSettings> {
   }
 }
 
-function groundsOf({ keys }: TlsFiles, { nowMs, hosts = [] }: Occasion): string {
+function groundsOf({ keys }: TlsFiles, { nowMs, hosts = [] }: CheckContext): string {
   return [...keys.map(({ own }) => isValidAt(own, nowMs)), ...hosts].join();
 }
 

@@ -28,22 +28,22 @@ export interface TlsFiles extends TlsContent {
 }
 
 /** The time, and the hosts of this server, if its certificates must name one. */
-export type Occasion = Omit<Demands, "trusted">;
+export type CheckContext = Omit<Demands, "trusted">;
 
 /** @throws ConfigError when a file cannot be used. */
-export function loadTlsFiles(settings: TlsSettings, occasion: Occasion): TlsFiles {
+export function loadTlsFiles(settings: TlsSettings, checkContext: CheckContext): TlsFiles {
   const { keyStore, trustStore, crlFile } = settings;
   const keys = keysIn(storeOf(keyStore));
   const trusted = trustStore === null ? [] : trustedIn(storeOf(trustStore));
   const lists = crlFile === null ? [] : readRevocationLists(crlFile);
-  return chooseKeys(settings, { keys, trusted, lists }, occasion);
+  return chooseKeys(settings, { keys, trusted, lists }, checkContext);
 }
 
 /** @throws ConfigError when OpenSSL refuses the chosen keys. */
 export function chooseKeys(
   settings: TlsSettings,
   { keys, trusted, lists }: TlsContent,
-  occasion: Occasion,
+  checkContext: CheckContext,
 ): TlsFiles {
   const { ciphers, minVersion, maxVersion } = settings;
   const options = {
@@ -57,7 +57,7 @@ export function chooseKeys(
   };
   const isBetweenServers = "dialsTls" in settings;
   // Other servers trust what this one does. Clients have trust stores of their own.
-  const demands = isBetweenServers ? { ...occasion, trusted } : occasion;
+  const demands = isBetweenServers ? { ...checkContext, trusted } : checkContext;
   try {
     const serving = bestKeys(keys, "serverAuth", demands);
     const plan = { options, serving, trusted, lists };

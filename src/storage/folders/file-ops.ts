@@ -41,7 +41,6 @@ export interface FileOps {
   lock(folder: string): Promise<HeldLock>;
 }
 
-/** A file that is open. */
 export interface OpenedFile {
   /** Whether a write is durable when it resolves, without a sync. */
   readonly isSyncedByWrite: boolean;

@@ -44,7 +44,6 @@ const packedName =
 /** Number of stray files that a message names. The others are probably in the same places. */
 const NAMES_MAX = 5;
 
-/** The stray files of one server. */
 export class StrayFiles {
   readonly #strays: readonly StrayFile[];
 

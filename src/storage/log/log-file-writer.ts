@@ -10,7 +10,6 @@ import { writeFully, type Folder } from "../folders/folder.ts";
 import { StorageError, isOutOfSpace } from "../storage-error.ts";
 import { paddedSize } from "./log-format.ts";
 
-/** Settings of a log file. */
 export interface LogFileOptions {
   readonly folder: Folder;
   /** Bytes by which the file is extended at a time; 0 to turn this off. */
@@ -19,7 +18,6 @@ export interface LogFileOptions {
   readonly forceSync: boolean;
 }
 
-/** An open log file. */
 export class LogFileWriter {
   /** Absolute path. */
   readonly file: string;

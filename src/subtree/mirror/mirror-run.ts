@@ -32,7 +32,7 @@ export class MirrorRun {
     this.#sides = sides;
     this.#options = options;
     this.#status = status;
-    // Each clean-up and each repeated task listens.
+    // Each clean-up and each repeated task adds a listener, so there is no limit.
     setMaxListeners(0, this.#ending.signal);
   }
 

@@ -24,7 +24,6 @@ export type TextPages = Readonly<Record<string, () => TextPage | Promise<TextPag
 /** A slower client is disconnected, because these pages are small. */
 const REQUEST_MS_MAX = 10_000;
 
-/** A server of text pages. */
 export class TextServer {
   readonly #pages: TextPages;
   readonly #logger: Logger;

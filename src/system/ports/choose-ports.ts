@@ -9,7 +9,6 @@ import { LOCAL_HOST } from "./hosts.ts";
 import { anyPort, outgoingPorts, type PortRange } from "./outgoing-ports.ts";
 import { PortError, type PortClaims, type PortTrouble } from "./port-claims.ts";
 
-/** The ports of one member. */
 export interface MemberPorts {
   readonly id: number;
   readonly clientPort: number;
@@ -37,7 +36,6 @@ export interface PortBases {
   readonly metrics: number | null;
 }
 
-/** The ports to choose. */
 export interface PortChoice {
   /** The members that need ports, by ascending id. */
   readonly ids: readonly number[];

@@ -73,7 +73,6 @@ export class PortClaims {
     return { port, reason: `${what}${by}`, isPassing };
   }
 
-  /** Releases ports. */
   release(ports: Iterable<number>): void {
     for (const port of ports) {
       this.#claims.get(port)?.close();

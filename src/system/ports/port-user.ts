@@ -7,7 +7,6 @@ import { readdirSync, readlinkSync } from "node:fs";
 import { basename } from "node:path";
 import { readTextIfExists } from "../files/index.ts";
 
-/** The user of a port. */
 export interface PortUser {
   /** Whether nobody listens there, so that the port becomes free when a connection is gone. */
   readonly isPassing: boolean;

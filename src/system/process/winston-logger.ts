@@ -29,7 +29,6 @@ const FILE_COUNT_MAX = 5;
 const CLOSE_MS_MAX = 2000;
 const LEVELS = ["error", "warn", "info", "debug"];
 
-/** Creates the logger of a process. */
 export function createWinstonLogger(options: LoggerOptions): ClosableLogger {
   const { file, level, isTerminal } = options;
   const winston = createLogger({

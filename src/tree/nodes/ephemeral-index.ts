@@ -11,7 +11,7 @@ import type { ZNode } from "./znode.ts";
 const noRows: ReadonlySet<number> = new Set<number>();
 
 /** The ephemeral nodes of one session. */
-interface Estate {
+interface OwnedNodes {
   /** In order of creation. */
   readonly rows: Set<number>;
   /** Bytes that the paths take in a transaction. */
@@ -20,7 +20,7 @@ interface Estate {
 
 /** Nodes, indexed by how the nodes end. */
 export class EphemeralIndex {
-  readonly #bySession = new Map<bigint, Estate>();
+  readonly #bySession = new Map<bigint, OwnedNodes>();
   readonly #reapable = new Set<string>();
   readonly #reads353: boolean;
   #count = 0;
@@ -68,13 +68,13 @@ export class EphemeralIndex {
       this.#reapable.add(path.text);
       return;
     }
-    let estate = this.#bySession.get(ephemeralOwner);
-    if (estate === undefined) {
-      estate = { rows: new Set(), pathBytes: 0 };
-      this.#bySession.set(ephemeralOwner, estate);
+    let owned = this.#bySession.get(ephemeralOwner);
+    if (owned === undefined) {
+      owned = { rows: new Set(), pathBytes: 0 };
+      this.#bySession.set(ephemeralOwner, owned);
     }
-    estate.rows.add(row);
-    estate.pathBytes += 4 + path.length;
+    owned.rows.add(row);
+    owned.pathBytes += 4 + path.length;
     this.#count += 1;
   }
 
@@ -86,10 +86,10 @@ export class EphemeralIndex {
       this.#reapable.delete(path.text);
       return;
     }
-    const estate = this.#bySession.get(ephemeralOwner);
-    if (estate === undefined || !estate.rows.delete(row)) return;
-    estate.pathBytes -= 4 + path.length;
+    const owned = this.#bySession.get(ephemeralOwner);
+    if (owned === undefined || !owned.rows.delete(row)) return;
+    owned.pathBytes -= 4 + path.length;
     this.#count -= 1;
-    if (estate.rows.size === 0) this.#bySession.delete(ephemeralOwner);
+    if (owned.rows.size === 0) this.#bySession.delete(ephemeralOwner);
   }
 }

@@ -6,7 +6,6 @@
  */
 import { PageSource } from "./page-source.ts";
 
-/** The number of no row. */
 export const NO_ROW = 0;
 
 const PAGE_BITS = 10;

@@ -58,7 +58,6 @@ export class WatchTable {
   /** The lengths that their paths have or had, so that a deep path is not hashed at each level. */
   readonly #recursiveLengths = new Set<number>();
 
-  /** Number of watches. */
   get watchCount(): number {
     return this.#all().reduce((sum, table) => sum + table.count, 0);
   }

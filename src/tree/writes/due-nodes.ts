@@ -8,7 +8,7 @@ import type { StatPersisted } from "../../wire/index.ts";
 import { NodeKind, nodeKind, ttlOf } from "../nodes/node-kind.ts";
 
 /** The fields that decide whether a node is due; `cversion` is the stored one. */
-type Mortal = Pick<StatPersisted, "cversion" | "mtimeMs" | "ephemeralOwner"> & {
+type ExpiryFields = Pick<StatPersisted, "cversion" | "mtimeMs" | "ephemeralOwner"> & {
   readonly childCount: number;
   /** @default the kind that `ephemeralOwner` implies */
   readonly kind?: NodeKind;
@@ -24,7 +24,12 @@ export function isTtlNode({ kind }: { readonly kind: NodeKind }): boolean {
  *
  * @param unusedMsMax how long a container may wait for its first child, in ms; 0 means forever.
  */
-export function isDue(node: Mortal, nowMs: number, unusedMsMax: number, kind = node.kind): boolean {
+export function isDue(
+  node: ExpiryFields,
+  nowMs: number,
+  unusedMsMax: number,
+  kind = node.kind,
+): boolean {
   if (node.childCount > 0) return false;
   const ageMs = nowMs - node.mtimeMs;
   switch (kind ?? nodeKind(node.ephemeralOwner)) {

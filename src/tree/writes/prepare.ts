@@ -112,13 +112,13 @@ export class Preparer {
 
   /** Checks the ACL last: a client without permission first learns what else is wrong. */
   #reconfig(request: PrepareRequest): number {
-    const wish = readReconfigRequest(new JuteReader(request.body));
+    const change = readReconfigRequest(new JuteReader(request.body));
     const gate = this.#reconfigGate;
     if (gate === undefined) return ErrorCode.reconfigDisabled;
     const problem = gate.problem();
     if (problem !== ErrorCode.ok) return problem;
     const { votersMin } = gate;
-    const next = nextConfig(wish, { current: gate.current(), version: request.zxid, votersMin });
+    const next = nextConfig(change, { current: gate.current(), version: request.zxid, votersMin });
     if (typeof next === "number") return next;
     const refusal = gate.refusal(next);
     if (refusal !== ErrorCode.ok) return refusal;

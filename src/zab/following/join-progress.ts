@@ -31,7 +31,6 @@ export class JoinProgress {
     this.#toldAtMs = this.#atMs;
   }
 
-  /** Notes progress. */
   note(): void {
     this.#atMs = this.#context.nowMs;
   }

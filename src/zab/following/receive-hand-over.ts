@@ -25,7 +25,7 @@ export function isHandOverPacket({ type }: QuorumPacket): boolean {
  */
 export function receiveHandOver(
   { type, zxid, data }: QuorumPacket,
-  { history, currentEpoch, isReachable, findHandicap, outbox }: PeerContext,
+  { history, currentEpoch, isReachable, findIneligibility, outbox }: PeerContext,
   newestZxid: bigint,
 ): Successor | undefined {
   const { events } = outbox.pending;
@@ -38,8 +38,8 @@ export function receiveHandOver(
     return { leader: target, zxid, peerEpoch: BigInt(currentEpoch), voters };
   }
   if (type === PacketType.hold) {
-    const handicap = findHandicap() ?? (isReachable ? undefined : "unreachable");
-    events.push({ kind: "hold", answer: encodeHoldAnswer(handicap) });
+    const ineligibility = findIneligibility() ?? (isReachable ? undefined : "unreachable");
+    events.push({ kind: "hold", answer: encodeHoldAnswer(ineligibility) });
   } else if (type === PacketType.release) events.push({ kind: "release" });
   else if (data !== null) {
     events.push({ kind: "session-moved", sessionId: new JuteReader(data).readLong() });

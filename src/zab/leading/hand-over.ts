@@ -11,7 +11,7 @@
  * This file does not decide who wins the next election: the notice only says whom to vote for.
  */
 import { PacketType, decodeHoldAnswer, encodeHandOver } from "../../wire/index.ts";
-import type { Handicap, QuorumPacket } from "../../wire/index.ts";
+import type { Ineligibility, QuorumPacket } from "../../wire/index.ts";
 import type { Configurations } from "../configurations.ts";
 import type { PeerContext, Successor } from "../peer-context.ts";
 import type { LinkId } from "../ready.ts";
@@ -32,9 +32,9 @@ export type HandOverProblem =
   /** No voter is in sync. */
   | "no-candidate";
 
-/** Why a leader has given up a hand-over. A handicap is the target's. */
+/** Why a leader has given up a hand-over. An ineligibility is the target's. */
 export type HandOverFailure =
-  | Handicap
+  | Ineligibility
   /** The target has gone, has not answered, or lacks transactions. */
   | "not-ready"
   /** Too few voters answer and have room on their disks to serve under a new leader. */
@@ -62,7 +62,7 @@ function handOverProblem(
 }
 
 function isCandidate(learner: Learner, configs: Configurations): boolean {
-  return takesPart(learner, configs) && learner.handicap === undefined;
+  return takesPart(learner, configs) && learner.ineligibility === undefined;
 }
 
 /** Whether a learner is seen to run. One that cannot be asked to hold must answer its PINGs. */
@@ -115,13 +115,13 @@ export class HandOver {
   begin(target: bigint | undefined): HandOverProblem | undefined {
     const { outbox, history, nowMs } = this.#context;
     if (this.#isUnderWay) return "under-way";
-    // Learners that had a handicap last time are asked again.
-    for (const learner of this.#learners.all()) learner.handicap = undefined;
+    // Learners that were ineligible last time are asked again.
+    for (const learner of this.#learners.all()) learner.ineligibility = undefined;
     const problem = handOverProblem(this.#context, this.#learners, target);
     if (problem !== undefined) return problem;
     this.#isUnderWay = true;
     this.#target = target;
-    this.#isDiskFull = this.#context.findHandicap() === "disk-full";
+    this.#isDiskFull = this.#context.findIneligibility() === "disk-full";
     this.#failure = "not-ready";
     this.#startedAtMs = nowMs;
     const asked = [...this.#learners.all()].filter(
@@ -147,11 +147,12 @@ export class HandOver {
 
   #receiveHold(learner: Learner, { data }: QuorumPacket): void {
     learner.hold = "holding";
-    const handicap = decodeHoldAnswer(data);
-    learner.handicap = handicap;
-    if (handicap === undefined) return;
-    if ((this.#target ?? learner.sid) === learner.sid) this.#failure = handicap;
-    this.#context.logger.warn("Learner cannot take the lead", { learner: learner.sid, handicap });
+    const ineligibility = decodeHoldAnswer(data);
+    learner.ineligibility = ineligibility;
+    if (ineligibility === undefined) return;
+    if ((this.#target ?? learner.sid) === learner.sid) this.#failure = ineligibility;
+    const fields = { learner: learner.sid, handicap: ineligibility };
+    this.#context.logger.warn("Learner cannot take the lead", fields);
   }
 
   /**
@@ -194,8 +195,8 @@ export class HandOver {
     const { voters, sid } = this.#context;
     let mask = this.#isDiskFull ? 0 : voters.bit(sid);
     for (const learner of this.#learners.all()) {
-      const { stage, isFollower, handicap } = learner;
-      if (stage !== "synced" || !isFollower || handicap === "disk-full") continue;
+      const { stage, isFollower, ineligibility } = learner;
+      if (stage !== "synced" || !isFollower || ineligibility === "disk-full") continue;
       if (isAwake(learner)) mask |= voters.bit(learner.sid);
     }
     return voters.isQuorum(mask, "liveness");

@@ -4,7 +4,7 @@
  * when.
  */
 import { JuteReader, PacketType, zxidCounter, zxidEpoch } from "../../wire/index.ts";
-import type { Handicap, LearnerHistory, QuorumPacket } from "../../wire/index.ts";
+import type { Ineligibility, LearnerHistory, QuorumPacket } from "../../wire/index.ts";
 import type { PeerContext } from "../peer-context.ts";
 import type { Voters } from "../quorum.ts";
 import type { DropCause, LinkId, LogPlace } from "../ready.ts";
@@ -63,7 +63,7 @@ export interface Learner {
   /** Whether it was asked to send no more requests, and whether it has confirmed that. */
   hold: "none" | "asked" | "holding";
   /** Why it should not lead, as it has reported in its HOLD. */
-  handicap: Handicap | undefined;
+  ineligibility: Ineligibility | undefined;
 }
 
 /** Notes that a learner has confirmed everything up to `zxid`. */
@@ -135,7 +135,7 @@ export class LearnerTable {
       history: undefined,
       wantsLog: false,
       hold: "none",
-      handicap: undefined,
+      ineligibility: undefined,
     });
   }
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import type { SaslStep } from "../../../src/auth/index.ts";
-import { frame, unwrap, wrap, writeWishes } from "../../../src/auth/kerberos/gss-tokens.ts";
+import { frame, unwrap, wrap, writeFlags } from "../../../src/auth/kerberos/gss-tokens.ts";
 import {
   GssapiAcceptor,
   GssapiInitiator,
@@ -36,7 +36,7 @@ describe("the acceptor", () => {
     [300, "alice@A.TEST"],
     [-301, "failed: the clock of alice@A.TEST is 301 s behind: expected at most 300 s"],
     [301, "failed: the clock of alice@A.TEST is 301 s ahead: expected at most 300 s"],
-  ])("judges a clock that is off by %i s", (seconds, outcome) => {
+  ])("evaluates a clock that is off by %i s", (seconds, outcome) => {
     expect(present(ticket, NOW_MS + seconds * 1000)).toBe(outcome);
   });
 
@@ -96,10 +96,10 @@ describe("the acceptor", () => {
     ["\x01\x01\0\0root", { kind: "accepted", user: "alice@A.TEST" }],
     ["\x04\0\0\0", { kind: "failed" }],
     ["\x01", { kind: "failed" }],
-  ])("judges the choice %j of a client that wants no proof", (choice, outcome) => {
+  ])("evaluates the choice %j of a client that wants no proof", (choice, outcome) => {
     const request = writeServiceRequest(ticket, {
       usage: Usage.authenticator,
-      checksum: writeWishes(0),
+      checksum: writeFlags(0),
       nowMs: NOW_MS,
       microseconds: 0,
     });

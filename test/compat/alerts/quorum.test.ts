@@ -125,8 +125,8 @@ describeWithPrometheus("Alerts of three servers", () => {
     await servers.ensemble.kill(id);
     renameSync(folder, path.join(folder, "../before-1"));
     await servers.restart(id);
-    const cured = await servers.connect([id]);
-    expect(String((await cured.getData("/spoilt")).data)).toBe(VALUE);
+    const repaired = await servers.connect([id]);
+    expect(String((await repaired.getData("/spoilt")).data)).toBe(VALUE);
     await recording.hold(1);
     recording.expectFiring();
     await recording.replay();

@@ -61,7 +61,7 @@ export function drawFault(random: Random, arena: Arena, endsLease: boolean): Fau
     ensemble.resume(id);
   };
   const strikes: Record<typeof kind, () => Promise<void>> = {
-    "silence until the session ends": () => silence(() => referee.whenJudged(victim.name)),
+    "silence until the session ends": () => silence(() => referee.whenEvaluated(victim.name)),
     silence: () => silence(() => sleep(ms)),
     "lost replies": () => silence(() => sleep(ms / 20).then(() => victim.links.reset())),
     async freeze() {

@@ -1,5 +1,5 @@
 /**
- * Judges holds without a clock, so that a slow machine cannot change the verdict. Together, its two
+ * Evaluates holds without a clock, so that a slow machine cannot change the verdict. Together, its two
  * rules exclude two holders at once:
  *
  * 1. When the servers have deleted a holder's node, that holder knows: asked afterwards, it does
@@ -40,7 +40,8 @@ export class Referee {
     );
     const releasing = new AbortController();
     this.#claims.set(claim, releasing);
-    if (claim.isHeld !== null) this.#verdicts.set(claim, this.#judgeEnd(claim, releasing.signal));
+    if (claim.isHeld !== null)
+      this.#verdicts.set(claim, this.#evaluateEnd(claim, releasing.signal));
     // Kazoo's semaphore may go on without its lock, and then takes a permit too many.
     if (claim.kind === "semaphore" && claim.isHeld === null) return;
     // No node comes back. So those that exist now have existed together since the report.
@@ -63,8 +64,8 @@ export class Referee {
     this.#claims.delete(claim);
   }
 
-  /** Resolves when each present hold of this holder has lost its node, and has been judged. */
-  async whenJudged(holder: string): Promise<void> {
+  /** Resolves when each present hold of this holder has lost its node, and has been evaluated. */
+  async whenEvaluated(holder: string): Promise<void> {
     const own = [...this.#verdicts].filter(([claim]) => claim.holder === holder);
     await Promise.all(own.map(([, verdict]) => verdict));
   }
@@ -73,7 +74,7 @@ export class Referee {
     return [...this.#claims].some(([one, { signal }]) => one.holder === holder && !signal.aborted);
   }
 
-  async #judgeEnd({ holder, node, isHeld }: Claim, signal: AbortSignal): Promise<void> {
+  async #evaluateEnd({ holder, node, isHeld }: Claim, signal: AbortSignal): Promise<void> {
     try {
       await new Barrier(this.#client, node).wait({ signal });
     } catch (error) {

@@ -346,7 +346,7 @@ test.each([
   const members = listOf([], "server.1=zk1:2888:3888;2181", "server.3=zk1:2890:3890;2183");
   const facts = beforeStart({ takenPorts, members, host: hostWith(1, {}, { 3: free }) });
   const { checks } = evaluate(facts, ["ids", "ports"]);
-  expect(checks.flatMap(({ findings }) => findings.map(({ cure }) => cure))).toEqual([
+  expect(checks.flatMap(({ findings }) => findings.map((one) => one.cure))).toEqual([
     expect.stringMatching(/Compare myid .* restart only the one that differs$/u),
     ...takenPorts.map(() => "Two servers seem to have one id: see the check ids"),
   ]);

@@ -1,4 +1,4 @@
-/** Judges an ensemble as `ensemble status` does, in this process. */
+/** Evaluates an ensemble as `ensemble status` does, in this process. */
 import { findMembers } from "../../../src/admin/index.ts";
 import { evaluateStatus, gatherStatus, type Status } from "../../../src/diagnose/index.ts";
 

@@ -62,8 +62,8 @@ describe("renderLocalSettings()", () => {
   });
 
   test("replaces the spec's metrics port with the member's own, unless metrics are disabled", () => {
-    const wished = { "metricsProvider.httpPort": "7500", "metricsProvider.httpHost": "0.0.0.0" };
-    expect(render(wished).metrics).toMatchObject({ host: "0.0.0.0", port: 7001 });
+    const requested = { "metricsProvider.httpPort": "7500", "metricsProvider.httpHost": "0.0.0.0" };
+    expect(render(requested).metrics).toMatchObject({ host: "0.0.0.0", port: 7001 });
     const className = "org.apache.zookeeper.metrics.impl.DefaultMetricsProvider";
     const chosen = withMetrics({ ...withMetrics({}) });
     expect([withMetrics({}), chosen].map((one) => one["ensemble.mntrLabels"])).toEqual([
@@ -74,7 +74,10 @@ describe("renderLocalSettings()", () => {
     expect(render(without).metrics).toMatchObject({ provider: "default" });
     const textOf = (config: Record<string, string>): string =>
       renderLocalSettings(memberPaths("/e", 1), config, identityOf(1, 2));
-    expect([wished, without].map((config) => servesMetrics(textOf(config)))).toEqual([true, false]);
+    expect([requested, without].map((config) => servesMetrics(textOf(config)))).toEqual([
+      true,
+      false,
+    ]);
   });
 
   test("survives folders with unusual names", () => {

@@ -207,7 +207,7 @@ describe("krb5.conf", () => {
   });
 });
 
-test("a ticket with RC4 is refused with the cure for Active Directory", () => {
+test("a ticket with RC4 is refused with the fix for Active Directory", () => {
   const ticket = issue(own);
   // The type of the encrypted part, in field 0.
   const at = ticket.encoded.indexOf(Buffer.of(0xa0, 3, 2, 1, 18));

@@ -67,12 +67,12 @@ test.each([
   ["another key has signed the list", [root], clean + twin.revoke([]), NO_LIST],
   ["the chain ends at the issuer", [team], team.revoke([]), "admitted"],
 ])("both ends apply the lists when %s", async (_, trusted, lists, outcome) => {
-  const [judge, other] = [
+  const [verifier, other] = [
     { own: plain, trusted, lists },
     { own: member, trusted: [root] },
   ];
-  expect(await shakeHands(judge, other)).toContain(outcome);
-  expect(await shakeHands(other, judge)).toContain(outcome);
+  expect(await shakeHands(verifier, other)).toContain(outcome);
+  expect(await shakeHands(other, verifier)).toContain(outcome);
 });
 
 test("the host that the other end asks for chooses among equal keys", async () => {

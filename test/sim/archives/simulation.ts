@@ -3,7 +3,7 @@
  * that jump and objects that come to harm. All code of `src/backup/` that it calls is the real one.
  */
 import { createBase } from "../../../src/backup/archiver/archiver.ts";
-import { Follower } from "../../../src/backup/archiver/follower.ts";
+import { LinkRecorder } from "../../../src/backup/archiver/link-recorder.ts";
 import { joinHistory, type Joined } from "../../../src/backup/archiver/join-history.ts";
 import { BackupError } from "../../../src/backup/backup-error.ts";
 import type { WantedMoment } from "../../../src/backup/names/wanted-moment.ts";
@@ -26,7 +26,7 @@ const HOUR_MS = 3_600_000;
 interface Archiver {
   readonly ensemble: ModelEnsemble;
   readonly link: Joined["link"];
-  readonly follower: Follower;
+  readonly recorder: LinkRecorder;
   hasEnded: boolean;
 }
 
@@ -114,7 +114,7 @@ class Simulation {
 
   async #flush(): Promise<void> {
     for (const ensemble of this.#alive) ensemble.ping();
-    for (const { follower, hasEnded } of this.#archivers) if (!hasEnded) await follower.flush();
+    for (const { recorder, hasEnded } of this.#archivers) if (!hasEnded) await recorder.flush();
     this.#archivers = this.#archivers.filter(({ hasEnded }) => !hasEnded);
   }
 
@@ -130,8 +130,8 @@ class Simulation {
       wantsBase: false,
       checksBase: true,
     });
-    const follower = new Follower(link, this.#clock, () => undefined);
-    const archiver = { ensemble, link, follower, hasEnded: false };
+    const recorder = new LinkRecorder(link, this.#clock, () => undefined);
+    const archiver = { ensemble, link, recorder, hasEnded: false };
     void link.ended.then(() => (archiver.hasEnded = true));
     this.#archivers.push(archiver);
     await new Promise(setImmediate);
@@ -143,7 +143,7 @@ class Simulation {
     const archiver = pick(this.#random, this.#archivers);
     if (archiver === undefined) return "nothing";
     const isKilled = archiver.hasEnded || this.#oneIn(2);
-    if (!isKilled) await archiver.follower.flush().then(() => archiver.follower.note());
+    if (!isKilled) await archiver.recorder.flush().then(() => archiver.recorder.note());
     archiver.link.close(new Error("stopped"));
     this.#archivers = this.#archivers.filter((other) => other !== archiver);
     return `${isKilled ? "kill" : "stop"} the archiver of ${archiver.ensemble.traits.name}`;

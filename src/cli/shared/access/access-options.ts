@@ -123,7 +123,7 @@ export class AccessValues {
     const file = this.text(name);
     if (file === undefined) return this.variable(variableOf(this.flag(name)));
     const password = readUserPassword(file);
-    // Servers would blame the user, or serve a stranger.
+    // With an empty password, the login would fail or give another identity.
     if (password === "" && MAY_WARN.includes(name)) {
       this.warn(`warning: ${this.flag(name)} is '${file}', which is empty`);
     }

@@ -63,7 +63,6 @@ export class Output {
       hasColor ? styleText(styles[tone], text, { validateStream: false }) : text;
   }
 
-  /** Prints one result. */
   result<Result extends object>(result: Result, toText: TextPrinter<Result>): void {
     const lines = this.isJson ? [formatJsonLine(result)] : toText(result, this.paint);
     this.progress.end();

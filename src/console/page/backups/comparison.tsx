@@ -4,7 +4,7 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import { formatBytes, formatCount } from "../../../base/index.ts";
 import type { Change, Comparison, Excerpt } from "../../api/imports.ts";
 import { hrefOf } from "../kit/address.ts";
-import { Pager } from "../kit/page-turner.tsx";
+import { Pager } from "../kit/pagination.tsx";
 import { Plain, Time, countOf } from "../kit/text.tsx";
 import type { Import } from "./use-import.ts";
 

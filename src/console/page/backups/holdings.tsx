@@ -5,7 +5,7 @@ import { formatBytes, formatCount, formatDuration, orDash } from "../../../base/
 import type { BackupsView, Holdings, Step } from "../../api/backups.ts";
 import { Button } from "../kit/button.tsx";
 import { Dialog } from "../kit/dialog.tsx";
-import { Pager } from "../kit/page-turner.tsx";
+import { Pager } from "../kit/pagination.tsx";
 import { Grey, Plain, Problem, Time, announce, countOf, isUnknown } from "../kit/text.tsx";
 import { useAction } from "../kit/use-action.ts";
 import { Working, doneOf } from "./job.tsx";

@@ -8,7 +8,7 @@ import { Failure } from "../kit/request.ts";
 import { Plain, Problem } from "../kit/text.tsx";
 import { ComparisonView, Consent, Outcome } from "./comparison.tsx";
 import { Working } from "./job.tsx";
-import { MannerOptions, Options, type Manner } from "./options.tsx";
+import { ImportSettingsFields, Options, type ImportSettings } from "./options.tsx";
 import { useImport } from "./use-import.ts";
 
 /** As Base64, this is nearly the largest input that the console takes. */
@@ -25,8 +25,11 @@ export function ImportDialog({
 }): JSX.Element {
   const { upload, failure, choose } = useUpload();
   const [to, setTo] = useState<string | null>(null);
-  const [manner, setManner] = useState<Manner>({ mode: "overwrite", counters: true });
-  const order = useMemo(() => upload && { ...upload, path: to, ...manner }, [upload, to, manner]);
+  const [settings, setSettings] = useState<ImportSettings>({ mode: "overwrite", counters: true });
+  const order = useMemo(
+    () => upload && { ...upload, path: to, ...settings },
+    [upload, to, settings],
+  );
   const job = useImport(order);
   const { comparison, outcome } = job;
   const action = comparison ? (
@@ -65,7 +68,7 @@ export function ImportDialog({
           ]}
           onChange={setTo}
         />
-        <MannerOptions source="file" manner={manner} onChange={setManner} />
+        <ImportSettingsFields source="file" settings={settings} onChange={setSettings} />
       </fieldset>
       {comparison && <ComparisonView of={comparison} />}
       <Consent job={job} />

@@ -27,30 +27,30 @@ export function Options<Value>(props: Props<Value>): JSX.Element {
   );
 }
 
-export type Manner = Pick<ImportOrder, "mode" | "counters">;
+export type ImportSettings = Pick<ImportOrder, "mode" | "counters">;
 
-export function MannerOptions(props: {
-  readonly manner: Manner;
+export function ImportSettingsFields(props: {
+  readonly settings: ImportSettings;
   readonly source: "file" | "backup";
-  readonly onChange: (manner: Manner) => void;
+  readonly onChange: (settings: ImportSettings) => void;
 }): JSX.Element {
-  const { manner, source, onChange } = props;
+  const { settings, source, onChange } = props;
   return (
     <div class="backup-options">
-      <Options<Manner["mode"]>
+      <Options<ImportSettings["mode"]>
         label="Nodes that exist"
-        value={manner.mode}
+        value={settings.mode}
         options={[
           ["missing", "Only create the missing nodes"],
           ["overwrite", "Also overwrite values and ACLs that differ"],
           ["exact", `Also delete nodes that the ${source} does not have`],
         ]}
-        onChange={(mode) => onChange({ ...manner, mode })}
+        onChange={(mode) => onChange({ ...settings, mode })}
       />
       <Choice
         label="Continue sequence numbers"
-        isOn={manner.counters}
-        onChange={(counters) => onChange({ ...manner, counters })}
+        isOn={settings.counters}
+        onChange={(counters) => onChange({ ...settings, counters })}
       />
     </div>
   );

@@ -9,7 +9,7 @@ import { ComparisonView, Consent, Outcome } from "./comparison.tsx";
 import { ExportButton } from "./export-button.tsx";
 import { Warnings } from "./holdings.tsx";
 import { Working } from "./job.tsx";
-import { MannerOptions, Options, type Manner } from "./options.tsx";
+import { ImportSettingsFields, Options, type ImportSettings } from "./options.tsx";
 import { useImport, type Import } from "./use-import.ts";
 import { WhenStep, type Moment } from "./when-step.tsx";
 
@@ -20,13 +20,13 @@ export function RestoreSteps({ view }: { readonly view: BackupsView }): JSX.Elem
     when: way === "time" ? { kind: "latest" } : null,
   });
   const [path, setPath] = useState("");
-  const [manner, setManner] = useState<Manner>({ mode: "missing", counters: true });
+  const [settings, setSettings] = useState<ImportSettings>({ mode: "missing", counters: true });
   const { when } = moment;
   const order = useMemo((): ImportOrder | null => {
     return when === null || path === ""
       ? null
-      : { from: { kind: "backup", when }, path, ...manner };
-  }, [when, path, manner]);
+      : { from: { kind: "backup", when }, path, ...settings };
+  }, [when, path, settings]);
   const job = useImport(order);
   const lacking =
     (when === null && "Choose a moment first") || (path === "" && "Name a path first");
@@ -41,7 +41,7 @@ export function RestoreSteps({ view }: { readonly view: BackupsView }): JSX.Elem
       </Step>
       <Step title="What" isLocked={job.isWriting} onSubmit={job.compare}>
         <What path={path} onChange={setPath} />
-        <MannerOptions source="backup" manner={manner} onChange={setManner} />
+        <ImportSettingsFields source="backup" settings={settings} onChange={setSettings} />
       </Step>
       <Step title="Compare" isLocked={job.isWriting} onSubmit={job.compare}>
         <div class="row">

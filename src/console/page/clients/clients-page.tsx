@@ -6,7 +6,7 @@ import type { ClientsView, SessionOrder, ListedSession } from "../../api/clients
 import { hrefOf, navigate, type Route } from "../kit/address.ts";
 import { Button } from "../kit/button.tsx";
 import { Gaps } from "../kit/gaps.tsx";
-import { PageTurner } from "../kit/page-turner.tsx";
+import { Pagination } from "../kit/pagination.tsx";
 import { SearchField } from "../kit/search-field.tsx";
 import { Problem, countOf } from "../kit/text.tsx";
 import { useCall } from "../kit/use-call.ts";
@@ -82,7 +82,7 @@ export function ClientsPage({ route }: { readonly route: Route }): JSX.Element {
           ) : (
             <p class="weak empty">{emptyText(view)}</p>
           )}
-          <PageTurner
+          <Pagination
             skipped={afters.length * view.pageSize}
             shown={isCurrent ? view.sessions.length : 0}
             total={view.matching}

@@ -73,14 +73,14 @@ function Findings({ checks }: Pick<ChecksView, "checks">): JSX.Element {
   return (
     <section class="card stack" aria-label="Findings">
       <h2>Findings</h2>
-      {ordered.map(({ kind, check, servers, problem, cure, docs }) => (
+      {ordered.map(({ kind, check, servers, problem, cure: fix, docs }) => (
         <div class="part">
           <h3>
             <span class={kind === "error" ? "badge bad" : "badge warn"}>{kind}</span> {check}{" "}
             <Servers names={servers} />
           </h3>
           <Sentence text={problem} />
-          <Sentence text={`Fix: ${cure}`} />
+          <Sentence text={`Fix: ${fix}`} />
           <p class="weak mono">{toDocsCommand(docs)}</p>
         </div>
       ))}

@@ -5,7 +5,7 @@ import { formatCount } from "../../../base/index.ts";
 import type { RecipeList as List, RecipeView, ScanProgress } from "../../api/recipes.ts";
 import { hrefOf, navigate } from "../kit/address.ts";
 import { Button } from "../kit/button.tsx";
-import { Pager } from "../kit/page-turner.tsx";
+import { Pager } from "../kit/pagination.tsx";
 import { SearchField } from "../kit/search-field.tsx";
 import { Plain, Problem, countOf } from "../kit/text.tsx";
 import { useCall } from "../kit/use-call.ts";

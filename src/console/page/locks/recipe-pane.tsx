@@ -3,7 +3,7 @@ import type { JSX } from "preact";
 import { formatCount } from "../../../base/index.ts";
 import type { RecipeEntries, RecipeEntry, RecipeView } from "../../api/recipes.ts";
 import { hrefOf } from "../kit/address.ts";
-import { Pager } from "../kit/page-turner.tsx";
+import { Pager } from "../kit/pagination.tsx";
 import { useSession } from "../kit/session.ts";
 import { Grey, Plain, Time } from "../kit/text.tsx";
 import { Age, State } from "./summary.tsx";

@@ -55,7 +55,7 @@ function describeChart(
   const swatches = area.closest("figure")?.getElementsByClassName("overview-swatch");
   const axis = { font: FONT, stroke: () => getComputedStyle(area).color, ticks: { show: false } };
   const grid = { width: 1, stroke: () => getComputedStyle(area).borderTopColor };
-  // A single request must not look like a storm.
+  // A single request must not fill the chart's height.
   const topMin = isWhole ? 10 : 1;
   const series = Array.from({ length: lines }, (_, index): uPlot.Series => {
     const stroke = () => getComputedStyle(swatches?.[index] ?? area).color;

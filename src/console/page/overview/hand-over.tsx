@@ -60,16 +60,16 @@ function Confirmation(props: { choice: HandOverChoice; onClose: () => void }): J
       </p>
       <fieldset class="overview-targets">
         <legend>New leader</legend>
-        {targets.map(({ id, hindrance }) => (
+        {targets.map(({ id, hindrance: blocker }) => (
           <label key={id}>
             <input
               type="radio"
               name="target"
               checked={id === target}
-              disabled={hindrance !== null}
+              disabled={blocker !== null}
               onChange={() => setTarget(id)}
             />
-            Server {id} {hindrance !== null && <span class="unknown">{hindrance}</span>}
+            Server {id} {blocker !== null && <span class="unknown">{blocker}</span>}
           </label>
         ))}
       </fieldset>

@@ -5,7 +5,7 @@ import type { Setting, SettingsView } from "../../api/settings.ts";
 import { Button } from "../kit/button.tsx";
 import { Choice } from "../kit/choice.tsx";
 import { Gaps } from "../kit/gaps.tsx";
-import { PageTurner } from "../kit/page-turner.tsx";
+import { Pagination } from "../kit/pagination.tsx";
 import { SearchField } from "../kit/search-field.tsx";
 import { Problem, countOf } from "../kit/text.tsx";
 import { useCall } from "../kit/use-call.ts";
@@ -85,7 +85,7 @@ function Keys({ view }: { readonly view: SettingsView }): JSX.Element {
       ))}
       <Gaps of={view.gaps} />
       {shown.length > 0 && <Table shown={shown} all={view.servers} />}
-      <PageTurner
+      <Pagination
         skipped={skipped}
         shown={shown.length}
         total={chosen.length}

@@ -29,10 +29,10 @@ export const ports: Check = {
   ],
 };
 
-/** The other program may be a healthy server, so no cure is to stop it. */
+/** The other program may be a healthy server, so no fix is to stop it. */
 function evaluateTaken({ file }: Facts): Outcome[] {
   if (file === null) return [];
-  const cureOf = (port: number): string => {
+  const fixOf = (port: number): string => {
     if (!portsOfLine(file).includes(port)) {
       return "Choose another port, unless that program is not needed ('ss -tanp' names it)";
     }
@@ -42,7 +42,7 @@ function evaluateTaken({ file }: Facts): Outcome[] {
           "myid. Otherwise choose another port";
   };
   return file.takenPorts.map((port) =>
-    error(file, `Another program listens on ${port}`, cureOf(port)),
+    error(file, `Another program listens on ${port}`, fixOf(port)),
   );
 }
 

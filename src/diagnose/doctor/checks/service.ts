@@ -44,12 +44,12 @@ function evaluateFile(file: FileFacts): Outcome[] {
     return [error(file, problem, "Correct this, and run the doctor again")];
   }
   if (damage === null) return [];
-  const cure = optional(file.members)
+  const fix = optional(file.members)
     ? "While the other servers have a quorum, start this one: Ensemble moves the files aside, " +
       "and gets the data from the leader. Without them, restore a backup"
     : "Restore a backup ('ensemble restore'), or repair a log ('ensemble inspect log --recover')";
   const problem = `The stored data is damaged: ${damage}`;
-  return [error(file, problem, `${cure}. 'ensemble inspect verify' checks the folder again`)];
+  return [error(file, problem, `${fix}. 'ensemble inspect verify' checks the folder again`)];
 }
 
 function evaluateServer(server: ServerFacts, status: Status | null): Outcome[] {
@@ -57,28 +57,28 @@ function evaluateServer(server: ServerFacts, status: Status | null): Outcome[] {
   if (state.kind === "unaddressed") return [gap(server, UNADDRESSED)];
   const member = status?.members.find(({ name }) => name === server.name);
   const [seen, id] = [member?.problem ?? null, member?.id ?? null];
-  const cureFor = (problem: Problem): string =>
+  const fixFor = (problem: Problem): string =>
     capitalise(stepFor(problem, id === null ? "the server" : `server ${id}`));
   if (state.kind === "silent") {
-    const cure = cureFor(problemOfCause(state.code));
-    return [error(server, `Does not answer: ${state.message}`, cure)];
+    const fix = fixFor(problemOfCause(state.code));
+    return [error(server, `Does not answer: ${state.message}`, fix)];
   }
   // The most urgent cause explains the others.
   const [cause] = state.causes
     .map(({ code, message }) => ({ problem: problemOfCause(code), message }))
     .sort((left, right) => rankOf(left.problem) - rankOf(right.problem));
-  const cure = seen === "wrongId" ? FIND_COPIED_ID : cureFor(cause?.problem ?? "lookingForLeader");
+  const fix = seen === "wrongId" ? FIND_COPIED_ID : fixFor(cause?.problem ?? "lookingForLeader");
   if (state.mode === null || state.mode === "read-only") {
     const what = state.mode === null ? "does not serve" : "serves only reads";
     const why = cause?.message ?? "it has no leader, or still reads its disk";
-    return [error(server, `Runs, but ${what}: ${why}`, cure)];
+    return [error(server, `Runs, but ${what}: ${why}`, fix)];
   }
   // With `leaderServes=no`, the leader is well although it is not ready for clients.
   if (cause !== undefined && state.causes.some(({ code }) => code !== "not-accepting-clients")) {
-    return [error(server, `Is not ready: ${cause.message}`, cure)];
+    return [error(server, `Is not ready: ${cause.message}`, fix)];
   }
   const found = seen === null ? undefined : IN_COMPARISON.get(seen);
   if (seen === null || found === undefined) return [];
   const [report, problem] = found;
-  return [report(server, problem, cureFor(seen))];
+  return [report(server, problem, fixFor(seen))];
 }

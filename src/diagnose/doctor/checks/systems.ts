@@ -58,7 +58,7 @@ function evaluateSessions(tenant: Tenant, servers: readonly ServerFacts[]): Outc
         maxMs < askedMs ? [reportCut(tenant, server, { askedMs, maxMs })] : [],
       ),
     ),
-    ...unclear.map(({ server, ms }) => gap(server, unknownWish(tenant, ms))),
+    ...unclear.map(({ server, ms }) => gap(server, unknownTimeout(tenant, ms))),
   ];
 }
 
@@ -77,13 +77,13 @@ function reportCut(
   { askedMs, maxMs }: { readonly askedMs: number; readonly maxMs: number },
 ): Outcome {
   const { title, session, onExpiry } = tenant;
-  const wish = `${seconds(askedMs)}${askedMs === session.timeoutMs ? " by default" : ""}`;
-  const cut = `${title} asks for sessions of ${wish}, but gets at most ${seconds(maxMs)}`;
+  const requested = `${seconds(askedMs)}${askedMs === session.timeoutMs ? " by default" : ""}`;
+  const cut = `${title} asks for sessions of ${requested}, but gets at most ${seconds(maxMs)}`;
   const problem = `${cut}. After a silence that long, ${onExpiry}`;
   return warning(server, problem, withPage(tenant, `Set maxSessionTimeout=${askedMs}`));
 }
 
-function unknownWish({ title, session }: Tenant, grantedMs: number): UnavailableFact {
+function unknownTimeout({ title, session }: Tenant, grantedMs: number): UnavailableFact {
   const granted = `${title} has sessions of ${seconds(grantedMs)}, the most that the server grants`;
   return new UnavailableFact(
     `${granted}; whether it has asked for more is unknown`,
@@ -114,8 +114,8 @@ function evaluateBuffer(tenant: Tenant, server: ServerFacts): Outcome[] {
   });
 }
 
-function withPage({ page }: Tenant, cure: string): string {
-  return `${cure}; see 'ensemble docs develop/systems/${page}'`;
+function withPage({ page }: Tenant, fix: string): string {
+  return `${fix}; see 'ensemble docs develop/systems/${page}'`;
 }
 
 /** Not rounded to minutes, because the settings are compared. */

@@ -25,7 +25,7 @@ export async function gatherEnsemble(
   const servers = await Promise.all(targets.map((target) => gatherServer(target, options)));
   const indexOf = (...modes: readonly string[]): number =>
     servers.findIndex((server) => !server.isForeign && modes.includes(modeOf(server)));
-  // The leader is spared, if another server serves.
+  // Prefer another server, to keep load off the leader.
   const reader =
     targets[indexOf("observer", "follower")] ??
     targets[indexOf("leader", "standalone", "read-only")];

@@ -15,7 +15,6 @@ export interface GatherOptions {
   readonly progress: { of(task: string): (done: number, total?: number) => void };
 }
 
-/** A server to ask. */
 export interface AskedServer extends Member {
   /** Given on Kubernetes. The addresses are then forwarded ports, and no other port is tried. */
   readonly placement?: Placement | undefined;

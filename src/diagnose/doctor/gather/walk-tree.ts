@@ -30,7 +30,7 @@ export async function walkTree(
   const endMs = clock.monotonicMs() + Math.max(WALK_MS_MIN, nodesMax * MS_PER_NODE);
   const show = progress.of("Reading the tree");
   const walk = new Walk(client);
-  const options = { order: "roundRobin", batchMax: REQUESTS_MAX, nodesMax } as const;
+  const options = { order: "roundRobin", batchMax: REQUESTS_MAX, nodesMax: nodesMax || 1 } as const;
   let [done, known] = [0, 1];
   for await ({ done, known } of walkSubtree(["/"], (path) => walk.visit(path), options)) {
     show(done);

@@ -39,9 +39,8 @@ export async function findManagers(
   }
   const running = pods.filter(isPravegaOperator).map(({ metadata }) => {
     const message = `The pravega operator runs as ${keyOf(metadata)}, and would interfere`;
-    const cure =
-      "Scale its Deployment to 0. If it watches other namespaces, add --manager-stopped.";
-    return finding("blocks", "Manager", message, cure);
+    const fix = "Scale its Deployment to 0. If it watches other namespaces, add --manager-stopped.";
+    return finding("blocks", "Manager", message, fix);
   });
   return [...findings, ...running];
 }

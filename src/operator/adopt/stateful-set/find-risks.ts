@@ -13,7 +13,7 @@ const SECURITY_KEY = /auth|sasl|ssl|tls|acl|kerberos|secur|superUser|portUnifica
 const DIGEST_KEY = "DigestAuthenticationProvider.enabled";
 
 /** Returns why the servers cannot be read, or are not well. */
-export function findSickness({ set, pods }: Survey): Finding[] {
+export function findHealthProblems({ set, pods }: Survey): Finding[] {
   const { replicas } = setSpec(set);
   const sick = (message: string): Finding =>
     finding("blocks", "Unhealthy", message, "All servers must be ready, and serve without TLS.");

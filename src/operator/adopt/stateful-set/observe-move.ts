@@ -17,8 +17,7 @@ import { annotationsOf, labelsOf, ownersOf } from "../../objects/cluster-reader.
 import { ENSEMBLE, ENSEMBLE_UID } from "../../objects/resources.ts";
 import { readMove, type Move } from "./move-record.ts";
 import type { MoveState } from "./next-step.ts";
-import { isReady, podsOf, revisionOf, setSpec } from "./old-objects.ts";
-import type { Variable } from "./old-objects.ts";
+import { isReady, podsOf, revisionOf, setSpec, type Variable } from "./old-objects.ts";
 import {
   ADOPTS,
   buildHelpers,

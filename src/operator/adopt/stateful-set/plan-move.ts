@@ -9,7 +9,7 @@ import { planAdoption } from "../plan-adoption.ts";
 import { carryPolicies, carryServices } from "./carry-network.ts";
 import {
   findClashes,
-  findSickness,
+  findHealthProblems,
   findStrangers,
   findUnsafeSettings,
   isHead,
@@ -37,8 +37,8 @@ export function planMove(survey: Survey): { move: Move | null; findings: Finding
   const { set, name } = survey;
   const processes = survey.pods.flatMap(({ process }) => process ?? []);
   const unsafe = findUnsafeSettings(processes);
-  const sickness = findSickness(survey);
-  if (sickness.length > 0) return { move: null, findings: [...sickness, ...unsafe] };
+  const unhealthy = findHealthProblems(survey);
+  if (unhealthy.length > 0) return { move: null, findings: [...unhealthy, ...unsafe] };
   const pods = survey.pods
     .flatMap(({ pod, process, server }) => (process && server ? { pod, process, server } : []))
     .sort((a, b) => Number(isHead(b.server.report.mode)) - Number(isHead(a.server.report.mode)));

@@ -6,8 +6,8 @@ import { randomBytes } from "node:crypto";
 import { KubeError, SECRET, type KubeClient, type KubeObject } from "../../../kube/index.ts";
 import { adminSecretName, buildAdminSecret } from "../../desired/identity.ts";
 import type { Owner } from "../../desired/index.ts";
-import { OperatorError } from "../../operator-error.ts";
 import { assertOurs, isOurs } from "../../objects/child-writer.ts";
+import { OperatorError } from "../../operator-error.ts";
 
 const PASSWORD_BYTES = 24;
 

@@ -11,15 +11,6 @@ import { membersServiceName } from "../../desired/child.ts";
 import { configMapName } from "../../desired/index.ts";
 import { dashboardName } from "../../desired/monitoring.ts";
 import { bundleName } from "../../desired/tls.ts";
-import type { Membership, Sizes } from "../../plan/ensemble-observed.ts";
-import { sidsOf } from "../../plan/ensemble-view.ts";
-import type { OfferedRestore } from "../../plan/ensemble-wanted.ts";
-import { readRecord } from "../../plan/record.ts";
-import { clientPortOf } from "../observe/client-port.ts";
-import type { ClusterReader, FullName } from "../../objects/cluster-reader.ts";
-import type { ImportLogin } from "../observe/import-secret.ts";
-import { observeSet } from "../observe/observe-pods.ts";
-import { OPTIONAL_CHILDREN } from "../../objects/resources.ts";
 import type { AppliedChildren } from "../../objects/applied-children.ts";
 import {
   assertOurs,
@@ -28,6 +19,15 @@ import {
   isOwnedBy,
   type ChildOwner,
 } from "../../objects/child-writer.ts";
+import type { ClusterReader, FullName } from "../../objects/cluster-reader.ts";
+import { OPTIONAL_CHILDREN } from "../../objects/resources.ts";
+import type { Membership, Sizes } from "../../plan/ensemble-observed.ts";
+import { sidsOf } from "../../plan/ensemble-view.ts";
+import type { OfferedRestore } from "../../plan/ensemble-wanted.ts";
+import { readRecord } from "../../plan/record.ts";
+import { clientPortOf } from "../observe/client-port.ts";
+import type { ImportLogin } from "../observe/import-secret.ts";
+import { observeSet } from "../observe/observe-pods.ts";
 import { buildChildren, isFoundingMap, type LiveSets } from "./desired-children.ts";
 
 /** An ensemble as the API server has it, with the operator's logins. */
@@ -46,7 +46,6 @@ export interface Subject {
   readonly defaultImage: string;
 }
 
-/** The existing children. */
 export interface LiveChildren {
   readonly sets: LiveSets;
   readonly configMap: KubeObject | undefined;

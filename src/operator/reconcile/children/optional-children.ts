@@ -7,12 +7,12 @@ import { ENDPOINT_SLICE, KubeError } from "../../../kube/index.ts";
 import type { EventRecorder, KubeClient, KubeObject, Manifest } from "../../../kube/index.ts";
 import type { Timers } from "../../../system/index.ts";
 import { buildPodAliases, isForPodAliases } from "../../desired/aliases.ts";
+import { findNamesake, isOwnedBy, putChild } from "../../objects/child-writer.ts";
 import { recordEvent } from "../../objects/record-event.ts";
+import { MONITORING, UNWATCHED, childType } from "../../objects/resources.ts";
 import type { EnsembleMemory } from "../ensemble-memory.ts";
 import type { Observation } from "../observe/observe.ts";
-import { MONITORING, UNWATCHED, childType } from "../../objects/resources.ts";
 import { nameOf, troubleOf } from "./child-trouble.ts";
-import { findNamesake, isOwnedBy, putChild } from "../../objects/child-writer.ts";
 import { buildMonitoring } from "./desired-children.ts";
 import { isVital, liveOf } from "./live-children.ts";
 

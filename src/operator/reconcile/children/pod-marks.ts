@@ -7,11 +7,11 @@
 import { hashText } from "../../../base/index.ts";
 import { KubeError, POD, type KubeClient } from "../../../kube/index.ts";
 import { ROLE_LABEL } from "../../desired/child.ts";
+import { annotationsOf, isBeingDeleted, labelsOf } from "../../objects/cluster-reader.ts";
+import { FIELD_MANAGER, SETTINGS } from "../../objects/resources.ts";
 import type { Membership } from "../../plan/ensemble-observed.ts";
 import { memberOf } from "../../plan/ensemble-view.ts";
-import { annotationsOf, isBeingDeleted, labelsOf } from "../../objects/cluster-reader.ts";
 import type { Observation } from "../observe/observe.ts";
-import { FIELD_MANAGER, SETTINGS } from "../../objects/resources.ts";
 
 const URGE_MS = 2000;
 

@@ -8,9 +8,9 @@ import { KubeError, CLAIM, type KubeClient, type KubeObject } from "../../../kub
 import type { Ensemble } from "../../api/index.ts";
 import { isLess } from "../../desired/index.ts";
 import { volumesOf, type VolumeSizes } from "../../desired/stateful-set.ts";
+import { FIELD_MANAGER } from "../../objects/resources.ts";
 import { OperatorError } from "../../operator-error.ts";
 import type { ClaimGrowth } from "../../plan/ensemble-observed.ts";
-import { FIELD_MANAGER } from "../../objects/resources.ts";
 import type { GrowthRefusals } from "./growth-refusals.ts";
 
 interface ClaimFields {

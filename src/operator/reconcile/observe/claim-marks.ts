@@ -5,11 +5,11 @@
 import type { KubeObject } from "../../../kube/index.ts";
 import { API_VERSION, ENSEMBLE_KIND } from "../../api/ensemble.ts";
 import { readFields } from "../../api/index.ts";
+import { annotationsOf } from "../../objects/cluster-reader.ts";
+import { ENSEMBLE_UID, FIRST_ID } from "../../objects/resources.ts";
 import type { EnsembleAction } from "../../plan/ensemble-action.ts";
 import type { ObservedClaim } from "../../plan/ensemble-observed.ts";
 import { formatRecovery, readRecord } from "../../plan/record.ts";
-import { ENSEMBLE_UID, FIRST_ID } from "../../objects/resources.ts";
-import { annotationsOf } from "../../objects/cluster-reader.ts";
 
 /** The fields `ensembleUid` and `recovery` of the status, after a recovery or a restore. */
 const RECOVERY = "ensemble.dev/recovery";

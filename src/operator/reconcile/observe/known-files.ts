@@ -4,8 +4,8 @@
  */
 import type { Ensemble } from "../../api/index.ts";
 import { findFileProblems, type MemberNeeds } from "../../member-file-problems.ts";
-import { readAddedSources } from "./added-sources.ts";
 import type { ClusterReader } from "../../objects/cluster-reader.ts";
+import { readAddedSources } from "./added-sources.ts";
 
 /** The age at which Secrets are read again: if something is wrong, and if not. */
 const TROUBLED_MS = 5_000;

@@ -5,8 +5,8 @@
 import { KubeError, NODE, type KubeClient, type KubeObject } from "../../../kube/index.ts";
 import type { Timers } from "../../../system/index.ts";
 import { ZONE_LABEL } from "../../desired/placement.ts";
-import type { ObservedNode } from "../../plan/ensemble-observed.ts";
 import { labelsOf } from "../../objects/cluster-reader.ts";
+import type { ObservedNode } from "../../plan/ensemble-observed.ts";
 
 /** What is known about a node. */
 export interface NodeFacts extends Pick<ObservedNode, "state" | "zone"> {

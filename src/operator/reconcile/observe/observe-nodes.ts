@@ -3,8 +3,8 @@ import type { KubeObject } from "../../../kube/index.ts";
 import type { Ensemble } from "../../api/index.ts";
 import { tellsPodUid } from "../../desired/placement.ts";
 import { volumesOf } from "../../desired/stateful-set.ts";
-import type { ObservedMember, ObservedNode } from "../../plan/ensemble-observed.ts";
 import { annotationsOf, nodeNameOf } from "../../objects/cluster-reader.ts";
+import type { ObservedMember, ObservedNode } from "../../plan/ensemble-observed.ts";
 import { NODE_AGE_MS_MAX, type KnownNodes } from "./known-nodes.ts";
 import { memberContainerOf } from "./observe-pods.ts";
 

@@ -7,13 +7,13 @@ import { FOREIGN_VOLUME_EXIT_CODE } from "../../../wire/index.ts";
 import { MEMBER_CONTAINER } from "../../desired/pod-template.ts";
 import { TLS_MOUNT } from "../../desired/tls.ts";
 import { annotationsOf } from "../../objects/cluster-reader.ts";
+import { isAbandoned, isBeingDeleted, labelsOf, ownersOf } from "../../objects/cluster-reader.ts";
 import { conditionOf, containerOf, isPodReady, statusOf } from "../../objects/pod-status.ts";
 import type { PodStatus } from "../../objects/pod-status.ts";
+import { MOVE } from "../../objects/resources.ts";
 import type { ObservedClaim, ObservedPod, PodTrouble } from "../../plan/ensemble-observed.ts";
 import { growthOf, type GrowthContext } from "../children/volumes.ts";
-import { MOVE } from "../../objects/resources.ts";
 import { readMarks } from "./claim-marks.ts";
-import { isAbandoned, isBeingDeleted, labelsOf, ownersOf } from "../../objects/cluster-reader.ts";
 
 interface Container {
   readonly name?: string;
@@ -95,7 +95,6 @@ export function wasKilledForMemory(pod: KubeObject, sinceMs: number): boolean {
   return reason === "OOMKilled" && (!isRunning || Date.parse(finishedAt) >= sinceMs);
 }
 
-/** Converts a volume claim. */
 export function observeClaim(claim: KubeObject, context: GrowthContext): ObservedClaim {
   const { phase } = (claim["status"] ?? {}) as { readonly phase?: string };
   const state = phase === "Bound" ? "bound" : phase === "Lost" ? "lost" : "pending";
@@ -119,7 +118,6 @@ export interface ObservedSet {
   readonly revision: string | null;
 }
 
-/** Converts a StatefulSet. */
 export function observeSet(set: KubeObject): ObservedSet {
   const spec = (set["spec"] ?? {}) as { readonly replicas?: number };
   const status = (set["status"] ?? {}) as {

@@ -10,6 +10,8 @@ import { memberIdOf, renderMemberSettings } from "../../desired/index.ts";
 import { needsOf, type MemberNeeds } from "../../member-file-problems.ts";
 import type { EnsembleTarget, MemberAccess } from "../../members/member-access.ts";
 import { operatorDigest } from "../../members/operator-digest.ts";
+import type { AppliedChildren } from "../../objects/applied-children.ts";
+import { isBeingDeleted, type ClusterReader, type FullName } from "../../objects/cluster-reader.ts";
 import type {
   EnsembleObserved,
   ImportReading,
@@ -19,7 +21,6 @@ import type {
 } from "../../plan/ensemble-observed.ts";
 import { componentOf } from "../../plan/ensemble-view.ts";
 import { readRecord } from "../../plan/record.ts";
-import type { AppliedChildren } from "../../objects/applied-children.ts";
 import { isFoundingMap } from "../children/desired-children.ts";
 import type { GrowthRefusals } from "../children/growth-refusals.ts";
 import { areCurrent, compareAtRest, readChildren } from "../children/live-children.ts";
@@ -27,7 +28,6 @@ import type { ComparedChildren, LiveChildren, Subject } from "../children/live-c
 import { isOutgrown, type GrowthContext } from "../children/volumes.ts";
 import { isDownForLong } from "../status/degraded.ts";
 import { clientPortOf, declaredPortOf } from "./client-port.ts";
-import { isBeingDeleted, type ClusterReader, type FullName } from "../../objects/cluster-reader.ts";
 import type { KnownNodes } from "./known-nodes.ts";
 import { withNodes } from "./observe-nodes.ts";
 import {

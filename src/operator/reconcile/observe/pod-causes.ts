@@ -7,6 +7,7 @@ import type { KubeClient } from "../../../kube/index.ts";
 import type { ConditionFact } from "../../api/conditions.ts";
 import { memberIdOf } from "../../desired/index.ts";
 import { podName } from "../../desired/member-names.ts";
+import { commandErrorOf, findMountFailure, readEvents } from "../../objects/pod-failures.ts";
 import { sidsOf } from "../../plan/ensemble-view.ts";
 import {
   lastLogOf,
@@ -15,7 +16,6 @@ import {
   whyUnscheduled,
 } from "./observe-pods.ts";
 import type { Observation } from "./observe.ts";
-import { commandErrorOf, findMountFailure, readEvents } from "../../objects/pod-failures.ts";
 
 /** The cause that keeps a pod from running. */
 export interface PodCause {

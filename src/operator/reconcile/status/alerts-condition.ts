@@ -1,9 +1,9 @@
 /**
- * Derives the condition Healthy from the members' judgement of themselves. It only reports: the
+ * Derives the condition Healthy from the members' evaluation of themselves. It only reports: the
  * planner never reads it. Members report only what lasts, and messages have no figures, so the
  * condition does not flap.
  */
-import { describeCure } from "../../../health/index.ts";
+import { describeFix } from "../../../health/index.ts";
 import type { ConditionFact } from "../../api/conditions.ts";
 import { podName } from "../../desired/member-names.ts";
 import type { Observation } from "../observe/observe.ts";
@@ -21,7 +21,7 @@ export function describeAlerts({
   );
   const faults = all.filter(({ isFault }) => isFault);
   if (faults.length > 0) return { reason: "MemberFault", message: describe(faults) };
-  // A member that misses one question has not become well.
+  // A member's alerts do not end because it fails to answer once.
   const isAwaited = members.some(
     ({ sid, pod, report }) =>
       pod !== null &&
@@ -42,7 +42,7 @@ function describe(alerts: readonly { readonly alert: string; readonly pod: strin
   return Array.from(
     Map.groupBy(alerts, ({ alert }) => alert),
     ([alert, group]) =>
-      `${alert} on ${group.map(({ pod }) => pod).join(", ")}: ${describeCure(alert)}`,
+      `${alert} on ${group.map(({ pod }) => pod).join(", ")}: ${describeFix(alert)}`,
   )
     .sort()
     .join("; ");

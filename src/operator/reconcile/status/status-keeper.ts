@@ -9,6 +9,7 @@ import type { Timers } from "../../../system/index.ts";
 import type { ConditionContext } from "../../api/conditions.ts";
 import type { EnsembleStatus } from "../../api/status-schema.ts";
 import { recordEvent } from "../../objects/record-event.ts";
+import { ENSEMBLE, FIELD_MANAGER } from "../../objects/resources.ts";
 import type { EnsembleStep } from "../../plan/ensemble-action.ts";
 import { recordAfter } from "../../plan/record.ts";
 import type { ChildTrouble } from "../children/child-trouble.ts";
@@ -16,7 +17,6 @@ import { imageOf } from "../children/desired-children.ts";
 import { rememberWrite, type EnsembleMemory } from "../ensemble-memory.ts";
 import type { Observation } from "../observe/observe.ts";
 import { findPodCauses } from "../observe/pod-causes.ts";
-import { ENSEMBLE, FIELD_MANAGER } from "../../objects/resources.ts";
 import { wantedOf } from "../wanted.ts";
 import {
   buildRefusedStatus,

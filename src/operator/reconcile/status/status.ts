@@ -10,10 +10,11 @@ import type {
   ConditionFact,
   ConditionType,
 } from "../../api/conditions.ts";
-import type { EnsembleStatus, TargetStatus } from "../../api/status-schema.ts";
 import { buildCondition, mergeConditions } from "../../api/index.ts";
+import type { EnsembleStatus, TargetStatus } from "../../api/status-schema.ts";
 import { podName } from "../../desired/member-names.ts";
 import { componentLabels } from "../../desired/pod-template.ts";
+import { canonicalJson } from "../../objects/canonical-json.ts";
 import type { EnsembleStep } from "../../plan/ensemble-action.ts";
 import type { Recorded } from "../../plan/ensemble-observed.ts";
 import { viewEnsemble } from "../../plan/ensemble-view.ts";
@@ -27,7 +28,6 @@ import {
 } from "../../plan/index.ts";
 import { describeTolerance } from "../../plan/node-conditions.ts";
 import { formatRecovery } from "../../plan/record.ts";
-import { canonicalJson } from "../../objects/canonical-json.ts";
 import type { ChildTrouble } from "../children/child-trouble.ts";
 import { tagOf } from "../children/desired-children.ts";
 import { largestVolumes } from "../children/volumes.ts";
@@ -39,7 +39,6 @@ import { describeAlerts } from "./alerts-condition.ts";
 import { withFault, withTroubles, withoutOwnSteps } from "./degraded.ts";
 import { describeMemory } from "./memory-condition.ts";
 
-/** The input for a status. */
 export interface StatusParts {
   readonly observation: Observation;
   readonly wanted: EnsembleWanted;
@@ -55,7 +54,6 @@ export interface StatusParts {
   readonly context: ConditionContext;
 }
 
-/** Returns the status. */
 export function buildStatus(parts: StatusParts): EnsembleStatus {
   const { observation, wanted, step, recorded, context } = parts;
   const { ensemble, observed } = observation;

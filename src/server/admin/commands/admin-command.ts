@@ -3,7 +3,6 @@ import type { AdminName, AdminFields } from "../../../admin/index.ts";
 import type { ServerFacts } from "../server-facts.ts";
 import type { TraceMask } from "../trace-mask.ts";
 
-/** The inputs of a command. */
 export interface CommandContext {
   readonly facts: ServerFacts;
   readonly traceMask: TraceMask;

@@ -26,7 +26,6 @@ import { createSnapshotCommands } from "./snapshot-commands.ts";
 import { createTlsCommands } from "./tls-commands.ts";
 import { trafficCommands } from "./traffic-commands.ts";
 
-/** A request for a command. */
 export interface CommandRequest extends Caller {
   readonly name: string;
   readonly parameters: ReadonlyMap<string, string>;

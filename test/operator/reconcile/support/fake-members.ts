@@ -79,7 +79,7 @@ export class FakeMembers implements MemberAccess {
   failsLogins = false;
   /** What the leader reports of the memory for data. */
   dataRoom: ObservedReport["dataRoom"];
-  /** The alerts by member; undefined for members that do not judge themselves. */
+  /** The alerts by member; undefined for members that do not evaluate themselves. */
   alerts: Record<number, ObservedReport["alerts"]> = {};
   /** How often a member has started. */
   starts = 0;

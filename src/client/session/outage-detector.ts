@@ -26,8 +26,8 @@ export interface OutageParts extends SideParts {
   readonly beginAnew: (cause: ZkError) => void;
 }
 
-/** Judges the outages of one client. */
-export class OutageJudge {
+/** Evaluates the outages of one client. */
+export class OutageDetector {
   readonly #parts: OutageParts;
   /** Null while the client has a server. */
   #outage: { readonly sinceMs: number; isReported: boolean } | null = null;

@@ -14,7 +14,7 @@ interface Props {
   readonly staysInPlace?: boolean;
 }
 
-export function PageTurner(props: Props): JSX.Element | null {
+export function Pagination(props: Props): JSX.Element | null {
   const { skipped, shown, total, hasNext, onTurn, staysInPlace = false } = props;
   if (skipped === 0 && !hasNext) return null;
   const turn = (step: -1 | 1): void => {
@@ -45,7 +45,7 @@ interface PagerProps {
 /** The same for a short list within a page, whose pages have `rows` items each. */
 export function Pager({ list: { from, total, rows }, onMove }: PagerProps): JSX.Element {
   return (
-    <PageTurner
+    <Pagination
       staysInPlace
       skipped={from}
       shown={Math.min(rows, total - from)}

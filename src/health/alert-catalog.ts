@@ -1,17 +1,17 @@
 /**
- * One row for each alert: who sees its condition without Prometheus, and the cure in one line. An
+ * One row for each alert: who sees its condition without Prometheus, and the fix in one line. An
  * alert can only have a name of this table.
  */
 
-interface Judgement {
+interface AlertEntry {
   /**
-   * `member`: the member judges itself, with `judgeMember`. `status`: it follows from the roles and
+   * `member`: the member finds it with `evaluateHealth`. `status`: it follows from the roles and
    * the readiness of all members. `cluster`: Kubernetes knows it, for `kubectl ensemble status`.
    * `archiver`: its page `/status` shows it, and on Kubernetes its schedule.
    */
   readonly seenBy: "member" | "status" | "cluster" | "archiver";
   /** An instruction in lower case. Alerts without one get theirs from the state of each member. */
-  readonly cure?: string;
+  readonly fix?: string;
   /** Whether it concerns the ensemble, whichever member reports it. */
   readonly isShared?: boolean;
 }
@@ -19,15 +19,15 @@ interface Judgement {
 const BY_STATUS = { seenBy: "status" } as const;
 const BY_CLUSTER = { seenBy: "cluster" } as const;
 
-function own(cure: string) {
-  return { seenBy: "member", cure } as const;
+function own(fix: string) {
+  return { seenBy: "member", fix } as const;
 }
 
-function shared(cure: string) {
-  return { seenBy: "member", cure, isShared: true } as const;
+function shared(fix: string) {
+  return { seenBy: "member", fix, isShared: true } as const;
 }
 
-export const JUDGEMENTS = {
+export const ALERT_CATALOG = {
   EnsembleHasNoLeader: BY_STATUS,
   EnsembleNoSpareVoter: BY_STATUS,
   EnsembleMemberDown: BY_STATUS,
@@ -62,22 +62,22 @@ export const JUDGEMENTS = {
   EnsembleLeftOpen: own("read it with the admin command 'safety'"),
   EnsembleNotArchived: {
     seenBy: "archiver",
-    cure: "start it, or remove the cause of its last error",
+    fix: "start it, or remove the cause of its last error",
   },
-  EnsembleArchiveNotVerified: { seenBy: "archiver", cure: "run 'ensemble backup drill'" },
-} as const satisfies Readonly<Record<string, Judgement>>;
+  EnsembleArchiveNotVerified: { seenBy: "archiver", fix: "run 'ensemble backup drill'" },
+} as const satisfies Readonly<Record<string, AlertEntry>>;
 
-export type AlertName = keyof typeof JUDGEMENTS;
+export type AlertName = keyof typeof ALERT_CATALOG;
 
-const BY_NAME: ReadonlyMap<string, Judgement> = new Map(Object.entries(JUDGEMENTS));
+const BY_NAME: ReadonlyMap<string, AlertEntry> = new Map(Object.entries(ALERT_CATALOG));
 
 /** Returns undefined for an alert that only a later version knows. */
-export function judgementOf(alert: string): Judgement | undefined {
+export function findAlertEntry(alert: string): AlertEntry | undefined {
   return BY_NAME.get(alert);
 }
 
 /** Returns what to do about an alert, with the way to its runbook. */
-export function describeCure(alert: string): string {
-  const [cure, runbook] = [judgementOf(alert)?.cure, `see 'ensemble runbook ${alert}'`];
-  return cure === undefined ? runbook : `${cure} (${runbook})`;
+export function describeFix(alert: string): string {
+  const [fix, runbook] = [findAlertEntry(alert)?.fix, `see 'ensemble runbook ${alert}'`];
+  return fix === undefined ? runbook : `${fix} (${runbook})`;
 }

@@ -3,7 +3,7 @@
  * condition to last.
  */
 import { formatBytes, formatCount, formatDuration } from "../base/index.ts";
-import type { AlertName, JUDGEMENTS } from "./judgements.ts";
+import type { AlertName, ALERT_CATALOG } from "./alert-catalog.ts";
 import { LIMITS } from "./limits.ts";
 import type { Counts, Vitals } from "./vitals.ts";
 
@@ -32,7 +32,7 @@ interface Subject {
 type Rule = (subject: Subject) => string | { readonly fault: string } | false;
 
 type MemberAlert = {
-  [Name in AlertName]: (typeof JUDGEMENTS)[Name]["seenBy"] extends "member" ? Name : never;
+  [Name in AlertName]: (typeof ALERT_CATALOG)[Name]["seenBy"] extends "member" ? Name : never;
 }[AlertName];
 
 const MINUTE_MS = 60_000;
@@ -50,7 +50,7 @@ const RULES: Readonly<Record<MemberAlert, Rule>> = {
     const count = growth(subject, "mismatches", LIMITS.mismatchHours * 60);
     return count > 0 && "its digest was wrong in the last hour";
   },
-  EnsembleVolumeFills: judgeSpace,
+  EnsembleVolumeFills: evaluateSpace,
   EnsembleDiskStalls: (subject) => {
     const minutes = LIMITS.diskStallMinutes;
     // A stall that lasts is a cause of `/readyz`.
@@ -84,7 +84,7 @@ const RULES: Readonly<Record<MemberAlert, Rule>> = {
     if (worst === undefined || worst.share <= LIMITS.quotaShare) return false;
     return `${nameOf(worst.path)} uses ${percent(worst.share)} of its quota`;
   },
-  EnsembleCounterRunsOut: judgeCounters,
+  EnsembleCounterRunsOut: evaluateCounters,
   EnsembleWritesSlow: (subject) =>
     isSlow(subject, "slowWrites", "writes") &&
     `one write in a hundred takes about ${LIMITS.writeMs} ms or more`,
@@ -109,9 +109,9 @@ const RULES: Readonly<Record<MemberAlert, Rule>> = {
   EnsembleFilesRunOut: ({ now: { filesShare = 0 } }) =>
     filesShare > LIMITS.filesShare && `it uses ${percent(filesShare)} of its file descriptors`,
   EnsembleCertificateExpires: ({ now }) =>
-    judgeEnd(now, "chainLeftSeconds", "certificate", LIMITS.certificateDays * DAY_MS),
+    evaluateEnd(now, "chainLeftSeconds", "certificate", LIMITS.certificateDays * DAY_MS),
   EnsembleCrlExpires: ({ now }) =>
-    judgeEnd(now, "listsLeftSeconds", "revocation list", LIMITS.revocationListHours * HOUR_MS),
+    evaluateEnd(now, "listsLeftSeconds", "revocation list", LIMITS.revocationListHours * HOUR_MS),
   EnsembleTlsFilesRefused: ({ now: { credentials = [] } }) => {
     const refused = credentials.find(({ isRefused }) => isRefused);
     return refused !== undefined && `it cannot use its changed ${refused.use} certificates`;
@@ -126,7 +126,7 @@ const RULES: Readonly<Record<MemberAlert, Rule>> = {
 };
 
 /** @param nameOf - returns the words for a path, which the reader may not be allowed to know. */
-export function judgeMember(
+export function evaluateHealth(
   now: Vitals,
   past: Past = { hour: [], day: [] },
   nameOf = (path: string): string => path,
@@ -139,7 +139,7 @@ export function judgeMember(
   });
 }
 
-function judgeSpace(subject: Subject): ReturnType<Rule> {
+function evaluateSpace(subject: Subject): ReturnType<Rule> {
   const { disks = [], snapshotBytes = 0 } = subject.now;
   const { share, trendShare, trendDays, spareBytes } = LIMITS.diskFree;
   const described = disks.map((disk) => {
@@ -162,7 +162,7 @@ function judgeSpace(subject: Subject): ReturnType<Rule> {
   return false;
 }
 
-function judgeCounters(subject: Subject): ReturnType<Rule> {
+function evaluateCounters(subject: Subject): ReturnType<Rule> {
   const { share: limit, trendShare, trendDays } = LIMITS.childCounter;
   const busy = subject.now.childCounters?.find(({ path, share }) => {
     const read = (then: Vitals) => then.childCounters?.find((one) => one.path === path)?.share;
@@ -173,7 +173,7 @@ function judgeCounters(subject: Subject): ReturnType<Rule> {
   return `${subject.nameOf(busy.path)} has used ${used}`;
 }
 
-function judgeEnd(
+function evaluateEnd(
   { credentials = [] }: Vitals,
   figure: "chainLeftSeconds" | "listsLeftSeconds",
   what: string,

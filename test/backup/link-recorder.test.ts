@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { listHistories } from "../../src/backup/archive/histories.ts";
 import { createBase } from "../../src/backup/archiver/archiver.ts";
-import { Follower } from "../../src/backup/archiver/follower.ts";
+import { LinkRecorder } from "../../src/backup/archiver/link-recorder.ts";
 import { joinHistory } from "../../src/backup/archiver/join-history.ts";
 import { readMoment } from "../../src/backup/moments/read-moment.ts";
 import { verifyArchive } from "../../src/backup/upkeep/verify-archive.ts";
@@ -20,13 +20,13 @@ function setUp(store = new MemoryStore()) {
     const how = { wantsBase: false, checksBase: true };
     const { link, base } = await joinHistory({ store, name: "zk", source, clock }, how);
     void link.ended.then(({ message }) => told.push(message));
-    const follower = new Follower(link, clock, (message) => told.push(message));
+    const recorder = new LinkRecorder(link, clock, (message) => told.push(message));
     const minutes = async (count: number, writes: boolean): Promise<void> => {
       for (let minute = 0; minute < count && told.length === 0; minute++) {
         time.nowMs += 60_000;
         if (writes) source.write(0);
         source.ping();
-        await follower.flush();
+        await recorder.flush();
       }
     };
     return { base, minutes, name: link.place.ensemble };

@@ -4,8 +4,8 @@ import { zxidEpoch } from "../../wire/index.ts";
 import { findFork } from "../archive/find-fork.ts";
 import { openArchive } from "../archive/open-archive.ts";
 import { originOf } from "../archive/origin.ts";
-import { listNotes, replaceNotes } from "../archive/seen-notes.ts";
 import { findRanges } from "../archive/restorable-moments.ts";
+import { listNotes, replaceNotes } from "../archive/seen-notes.ts";
 import type { ArchiveLink } from "./archive-link.ts";
 
 /** Pause between two rounds of notes and removals, in ms. */
@@ -19,7 +19,7 @@ const ROUNDS_PER_LOOK = 5;
 const SHARED = "Another ensemble writes to this history";
 const BROKEN = "The archive has lost objects that its newest moment needs";
 
-export class Follower {
+export class LinkRecorder {
   readonly #link: ArchiveLink;
   readonly #clock: Clock;
   readonly #tell: (message: string) => void;

@@ -18,12 +18,12 @@ interface Seen {
   data?: { readonly mzxid: bigint; readonly bytes: Buffer };
 }
 
-/** Counts the followers of each path: they share the session, and so the servers' watches. */
+/** Counts the watchers of each path: they share the session, and so the servers' watches. */
 class WatchUsers {
   readonly byPath = new Map<string, number>();
 }
 
-export class Follower {
+export class NodeWatcher {
   readonly #ensemble: EnsembleContext;
   readonly #client: EnsembleClient;
   readonly #seen = new Map<string, Seen>();
@@ -38,24 +38,24 @@ export class Follower {
   /** Yields the result of `look` at once, and again whenever it differs. */
   static async *follow<View>(
     { ensemble, signal }: { readonly ensemble: EnsembleContext; readonly signal: AbortSignal },
-    look: (follower: Follower, client: EnsembleClient) => Promise<View>,
+    look: (watcher: NodeWatcher, client: EnsembleClient) => Promise<View>,
   ): AsyncGenerator<View, void, undefined> {
     let shown: string | undefined;
     while (!signal.aborted) {
       const client = await ensemble.reader();
-      const follower = new Follower(ensemble, client);
+      const watcher = new NodeWatcher(ensemble, client);
       try {
         while (!signal.aborted && (await ensemble.reader()) === client) {
-          const view = await look(follower, client);
-          follower.#dropUnwanted();
+          const view = await look(watcher, client);
+          watcher.#dropUnwanted();
           const text = JSON.stringify(view);
           if (text !== shown) yield view;
           shown = text;
           await delay(ROUND_MS);
         }
       } finally {
-        follower.#wanted.clear();
-        follower.#dropUnwanted();
+        watcher.#wanted.clear();
+        watcher.#dropUnwanted();
       }
     }
   }
