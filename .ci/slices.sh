@@ -85,7 +85,8 @@ for minor in 1.30 1.34; do
   slice "kubernetes-$minor" CLUSTER_KUBERNETES=$minor CLUSTER_HOME="$ENSEMBLE_CACHE/cluster-$minor" \
     npm run test:cluster-api
 done
-slice pods-install "${vitest[@]}" test/cluster/{console,helm,tutorial,upgrade}.test.ts
+slice pods-install "${vitest[@]}" test/cluster/{helm,upgrade}.test.ts
+slice pods-tools "${vitest[@]}" test/cluster/{console,plugin,tutorial}.test.ts
 slice pods-members "${vitest[@]}" test/cluster/{members,memory,volumes}.test.ts
 slice pods-lost-nodes "${vitest[@]}" test/cluster/lost-nodes.test.ts
 slice pods-restores "${vitest[@]}" test/cluster/{restores,stores}.test.ts

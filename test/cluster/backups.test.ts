@@ -1,7 +1,7 @@
 /**
  * Backups on a real Kubernetes, as a user has them: a schedule that archives every moment, a
  * deletion that is undone in place under a connected client, and an ensemble that comes back from
- * its archive after its namespace was deleted. The plugin for kubectl is tested on the same ensemble.
+ * its archive after its namespace was deleted.
  */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { EnsembleClient } from "../../src/client/index.ts";
@@ -9,6 +9,7 @@ import type { ArchiveStatus } from "../../src/operator/api/backup-status.ts";
 import { eventually } from "./support/eventually.ts";
 import { connect } from "../support/strict-client.ts";
 import { allowedBy, callsOf, isForBackups } from "./support/audit.ts";
+import { BackupObjects } from "./support/backup-objects.ts";
 import { clusterTransport } from "./support/cluster-transport.ts";
 import {
   EnsembleOnCluster,
@@ -18,7 +19,6 @@ import {
 } from "./support/ensemble-on-cluster.ts";
 import { apply, get, kubectl } from "./support/kubectl.ts";
 import { ONE_IN_EACH_ZONE } from "./support/nodes.ts";
-import { testBrokenEnsemble, testHealthyEnsemble, testRestore } from "./support/plugin-tests.ts";
 import { HAS_PODS } from "./support/which-cluster.ts";
 
 const NAMESPACE = "backups";
@@ -39,36 +39,8 @@ const BASE = {
 const RARE =
   /^patch (?:apps\/deployments|ensemble\.dev\/ensemblerestores)$|^delete batch\/jobs$|\/finalizers$/u;
 
-interface Seen {
-  readonly status?: {
-    readonly phase?: string;
-    readonly archive?: string;
-    readonly archives?: readonly ArchiveStatus[];
-    readonly gaps?: number;
-    readonly lastVerifiedTime?: string;
-    readonly conditions?: readonly { readonly message: string }[];
-  };
-}
-
 const ensemble = new EnsembleOnCluster(NAMESPACE, "three");
-
-function applyBackup(kind: string, name: string, spec: object): Promise<string> {
-  const metadata = { name, namespace: NAMESPACE };
-  return apply({ apiVersion: "ensemble.dev/v1", kind, metadata, spec });
-}
-
-/** Waits until an object reports a phase; returns its status. */
-async function whenPhase(what: string, phase: string): Promise<NonNullable<Seen["status"]>> {
-  let seen: Seen = {};
-  const hasPhase = async (): Promise<boolean> => {
-    seen = await get<Seen>(`${what} -n ${NAMESPACE}`);
-    return seen.status?.phase === phase;
-  };
-  await eventually(`${what} is ${phase}`, hasPhase, PATIENCE_MS).catch((error: unknown) => {
-    throw new Error(`${what}: ${JSON.stringify(seen.status)}`, { cause: error });
-  });
-  return seen.status ?? {};
-}
+const backups = new BackupObjects(NAMESPACE, PATIENCE_MS);
 
 function connectToPods(): Promise<EnsembleClient> {
   return connect(ensemble.connectString, { transport: clusterTransport });
@@ -98,7 +70,7 @@ async function createStore(volume?: string): Promise<void> {
       ...(volume === undefined ? {} : { volumeName: volume }),
     },
   });
-  await applyBackup("EnsembleBackupStore", "offsite", { volume: { claimName: "archives" } });
+  await backups.apply("EnsembleBackupStore", "offsite", { volume: { claimName: "archives" } });
 }
 
 describe.skipIf(!HAS_PODS)("The backups of an ensemble", () => {
@@ -119,8 +91,8 @@ describe.skipIf(!HAS_PODS)("The backups of an ensemble", () => {
   test("have every moment, by a schedule", async () => {
     const retention = { all: "7d", daily: 30 };
     const spec = { ensemble: "three", store: "offsite", schedule: "* * * * *", retention };
-    await applyBackup("EnsembleBackupSchedule", "three", spec);
-    const { archive } = await whenPhase("ensemblebackupschedule three", "Archiving");
+    await backups.apply("EnsembleBackupSchedule", "three", spec);
+    const { archive } = await backups.whenPhase("ensemblebackupschedule three", "Archiving");
     expect(archive).toBe((await ensemble.observe()).status?.ensembleUid);
   });
 
@@ -133,7 +105,7 @@ describe.skipIf(!HAS_PODS)("The backups of an ensemble", () => {
     await client.create("/app/job-", "", { mode: "persistentSequential" });
     await client.close();
     await kubectl(`wait --for=condition=Ready --timeout=60s ${pods}`);
-    const { gaps } = await whenPhase("ensemblebackupschedule three", "Archiving");
+    const { gaps } = await backups.whenPhase("ensemblebackupschedule three", "Archiving");
     expect(gaps).toBe(0);
   });
 
@@ -152,14 +124,14 @@ describe.skipIf(!HAS_PODS)("The backups of an ensemble", () => {
     await eventually("the archive has the deletion", isFound, PATIENCE_MS);
     const { zxid } = JSON.parse(first) as { zxid: string };
     const spec = { ensemble: "three", store: "offsite", before: zxid };
-    await applyBackup("EnsembleRestore", "undo", spec);
-    const { conditions } = await whenPhase("ensemblerestore undo", "AwaitsConsent");
+    await backups.apply("EnsembleRestore", "undo", spec);
+    const { conditions } = await backups.whenPhase("ensemblerestore undo", "AwaitsConsent");
     const before = (await ensemble.observe()).status?.ensembleUid;
     expect(conditions?.[0]?.message).toContain(`set spec.ensembleUid to ${before}`);
     expect(await client.exists("/app")).toBeNull();
 
-    await applyBackup("EnsembleRestore", "undo", { ...spec, ensembleUid: before });
-    await whenPhase("ensemblerestore undo", "Complete");
+    await backups.apply("EnsembleRestore", "undo", { ...spec, ensembleUid: before });
+    await backups.whenPhase("ensemblerestore undo", "Complete");
     const { status } = await ensemble.whenReady(PATIENCE_MS);
     expect(status?.ensembleUid).not.toBe(before);
     await eventually("the old session ends", () => states.includes("expired"), PATIENCE_MS);
@@ -175,7 +147,7 @@ describe.skipIf(!HAS_PODS)("The backups of an ensemble", () => {
   test("are listed by the store, and a restore names the archive that has its time", async () => {
     let archives: readonly ArchiveStatus[] = [];
     const hasBoth = async (): Promise<boolean> => {
-      ({ archives = [] } = await whenPhase("ensemblebackupstore offsite", "Listed"));
+      ({ archives = [] } = await backups.whenPhase("ensemblebackupstore offsite", "Listed"));
       return archives.length === 2;
     };
     await eventually("the store lists both archives", hasBoth, PATIENCE_MS);
@@ -185,36 +157,38 @@ describe.skipIf(!HAS_PODS)("The backups of an ensemble", () => {
     expect(archives).toMatchObject([ensembleUid, former].map((archive) => ({ archive, ...owner })));
 
     const spec = { ensemble: "three", store: "offsite", time: archives[1]?.ranges[0]?.from };
-    await applyBackup("EnsembleRestore", "earlier", spec);
-    const { conditions } = await whenPhase("ensemblerestore earlier", "Refused");
+    await backups.apply("EnsembleRestore", "earlier", spec);
+    const { conditions } = await backups.whenPhase("ensemblerestore earlier", "Refused");
     expect(conditions?.[0]?.message).toContain(
       `For this time, set spec.archive to one of these:\n  ${former} (backups/three): `,
     );
-    await applyBackup("EnsembleRestore", "earlier", { ...spec, archive: former });
-    await whenPhase("ensemblerestore earlier", "AwaitsConsent");
+    await backups.apply("EnsembleRestore", "earlier", { ...spec, archive: former });
+    await backups.whenPhase("ensemblerestore earlier", "AwaitsConsent");
     await kubectl(`delete ensemblerestore earlier -n ${NAMESPACE}`);
   });
 
   test("fail in time where the store cannot be used, and the next one succeeds", async () => {
-    await applyBackup("EnsembleBackupStore", "missing", { volume: { claimName: "nowhere" } });
+    await backups.apply("EnsembleBackupStore", "missing", { volume: { claimName: "nowhere" } });
     const spec = { ensemble: "three", deadlineSeconds: 10 };
-    await applyBackup("EnsembleBackup", "stuck", { ...spec, store: "missing" });
-    await whenPhase("ensemblebackup stuck", "Failed");
+    await backups.apply("EnsembleBackup", "stuck", { ...spec, store: "missing" });
+    await backups.whenPhase("ensemblebackup stuck", "Failed");
     const resources = { limits: { memory: "64Gi" }, requests: { memory: "64Mi" } };
-    await applyBackup("EnsembleBackup", "huge", { ...spec, store: "offsite", resources });
-    const { conditions } = await whenPhase("ensemblebackup huge", "Failed");
+    await backups.apply("EnsembleBackup", "huge", { ...spec, store: "offsite", resources });
+    const { conditions } = await backups.whenPhase("ensemblebackup huge", "Failed");
     expect(conditions?.[0]?.message).toContain("exceeded quota: strict");
-    await applyBackup("EnsembleBackup", "good", { ...spec, store: "offsite", deadlineSeconds: 60 });
-    const { archive } = await whenPhase("ensemblebackup good", "Complete");
+    await backups.apply("EnsembleBackup", "good", {
+      ...spec,
+      store: "offsite",
+      deadlineSeconds: 60,
+    });
+    const { archive } = await backups.whenPhase("ensemblebackup good", "Complete");
     expect(archive).toBe((await ensemble.observe()).status?.ensembleUid);
   });
 
-  describe("and kubectl ensemble", () => testHealthyEnsemble(ensemble));
-
   test("are proven by the schedule", async () => {
     const isProven = async (): Promise<boolean> => {
-      const { status } = await get<Seen>(`ensemblebackupschedule three -n ${NAMESPACE}`);
-      return status?.lastVerifiedTime !== undefined;
+      const status = await backups.status("ensemblebackupschedule three");
+      return status.lastVerifiedTime !== undefined;
     };
     await eventually("the archive was restored as a test", isProven, PATIENCE_MS);
   });
@@ -228,7 +202,7 @@ describe.skipIf(!HAS_PODS)("The backups of an ensemble", () => {
     await kubectl(`delete namespace ${NAMESPACE} --wait=true --timeout=110s`);
     await patch('{"spec":{"claimRef":null}}');
     await createStore(spec.volumeName);
-    const { archives = [] } = await whenPhase("ensemblebackupstore offsite", "Listed");
+    const { archives = [] } = await backups.whenPhase("ensemblebackupstore offsite", "Listed");
     expect(archives[0]).toMatchObject({ archive, namespace: NAMESPACE, ensemble: "three" });
     await ensemble.want({ ...BASE, bootstrap: { restore: { store: "offsite", archive } } });
     await ensemble.whenReady(PATIENCE_MS);
@@ -245,10 +219,5 @@ describe.skipIf(!HAS_PODS)("The backups of an ensemble", () => {
     const allowed = (await allowedBy("clusterrole ensemble-operator")).filter(isForBackups);
     const unused = allowed.filter((call) => !made.has(call) && !RARE.test(call));
     expect(unused).toEqual([]);
-  });
-
-  describe("and kubectl ensemble, when something is wrong", () => {
-    testRestore(ensemble);
-    testBrokenEnsemble(ensemble);
   });
 });

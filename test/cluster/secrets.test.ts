@@ -156,7 +156,9 @@ test("only clients with a ticket are served, and the archiver gets their closed 
   await stranger.close();
   await expectHiddenValue();
   await backups.whenArchived("three", "/hers");
-  expect(await backups.whenPhase("enssched three", "Archiving")).toMatchObject({ gaps: 0 });
+  expect(await backups.whenPhase("ensemblebackupschedule three", "Archiving")).toMatchObject({
+    gaps: 0,
+  });
 });
 
 test("a new member says that the keytab lacks it, and joins once it is there", async () => {

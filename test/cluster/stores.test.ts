@@ -148,7 +148,11 @@ test("two schedules archive side by side, while three backups are taken at once"
   await backups.storeOnVolume("near");
   await backups.apply("EnsembleBackupSchedule", "near", { ensemble: "three", store: "near" });
   const schedules = () =>
-    Promise.all(["near", "far"].map((name) => backups.whenPhase(`enssched ${name}`, "Archiving")));
+    Promise.all(
+      ["near", "far"].map((name) =>
+        backups.whenPhase(`ensemblebackupschedule ${name}`, "Archiving"),
+      ),
+    );
   await schedules();
   const client = await connectToPods();
   await client.create("/first", "precious");
@@ -181,7 +185,7 @@ test("a backup in the bucket is restored in place, and both schedules go on", as
   await client.close();
   const archive = (await ensemble.observe()).status?.ensembleUid;
   for (const name of ["near", "far"]) {
-    const status = () => backups.whenPhase(`enssched ${name}`, "Archiving");
+    const status = () => backups.whenPhase(`ensemblebackupschedule ${name}`, "Archiving");
     await expect.poll(status, { timeout: PATIENCE_MS, interval: 1000 }).toMatchObject({ archive });
   }
 });

@@ -22,6 +22,22 @@ fi
 mkdir -p "$CLUSTER_HOME/made"
 made() { [[ $(cat "$CLUSTER_HOME/made/$1" 2>/dev/null) == "$2" ]] || { echo "making $1" >&2; false; }; }
 
+make_base() {
+  version=$(cat "$image_recipe"/{lib.sh,base-node/Dockerfile} | sha256sum)-$(node --version)-$(sha256sum </etc/ssl/certs/ca-certificates.crt)
+  ! made base-image "$version" || return 0
+  work=$(mktemp -d "$CLUSTER_HOME/work.XXXXXX")
+  trap 'rm -rf "$work"' EXIT
+  make_base_image "$work"
+  echo "$version" >"$CLUSTER_HOME/made/base-image"
+}
+
+# The base image takes one core, so it is made while the programs are downloaded.
+if [[ $node ]]; then
+  (make_base) &
+  base_maker=$!
+  trap wait EXIT
+fi
+
 cd "$here/go"
 kubernetes=$(sed -n 's/^\tk8s.io\/kubernetes v//p' go.mod)
 minor=${CLUSTER_KUBERNETES:-${kubernetes%.*}}
@@ -65,9 +81,6 @@ if ! made programs "$version"; then
 fi
 [[ $node ]] || exit 0
 
-work=$(mktemp -d "$CLUSTER_HOME/work.XXXXXX")
-trap 'rm -rf "$work"' EXIT
-
 version=$(sha256sum "$bin/pause")
 if ! made pause-image "$version"; then
   printf 'FROM scratch\nCOPY pause /\nENTRYPOINT ["/pause"]\n' | build_image -t "$pause_image" -f - "$bin"
@@ -75,9 +88,4 @@ if ! made pause-image "$version"; then
   buildah push --quiet "$pause_image" "docker-archive:$CLUSTER_HOME/pause.tar"
   echo "$version" >"$CLUSTER_HOME/made/pause-image"
 fi
-
-version=$(cat "$image_recipe"/{lib.sh,base-node/Dockerfile} | sha256sum)-$(node --version)-$(sha256sum </etc/ssl/certs/ca-certificates.crt)
-if ! made base-image "$version"; then
-  make_base_image "$work"
-  echo "$version" >"$CLUSTER_HOME/made/base-image"
-fi
+wait "$base_maker"

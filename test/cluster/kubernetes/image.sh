@@ -20,5 +20,13 @@ alive node-1-containerd || die "the cluster is not up: run up.sh first"
 work=$(mktemp -d "$CLUSTER_HOME/work.XXXXXX")
 trap 'rm -rf "$work"' EXIT
 build_on_base "$dir" "$name" --layers "$@"
+
+# A node lists an image by its name and by its id. Both have one digest if it has this build.
+has_image() {
+  ctr images ls | awk -v name="docker.io/library/$1" -v id="$id" '{ digest[$1] = $3 }
+    END { exit !(digest[id] != "" && digest[id] == digest[name]) }'
+}
+id=$(buildah images --quiet --no-trunc "localhost/$name")
+! each_node has_image "$name" || exit 0
 buildah push --quiet "localhost/$name" "docker-archive:$work/image.tar:$name"
 "$here/load.sh" "$work/image.tar"

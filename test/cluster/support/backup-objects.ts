@@ -1,13 +1,14 @@
 /** The objects for backups in one namespace of the test cluster. */
+import type { ArchiveStatus } from "../../../src/operator/api/backup-status.ts";
 import { eventually } from "./eventually.ts";
-import { apply, get, run } from "./kubectl.ts";
-
-const PATIENCE_MS = 180_000;
+import { ENSEMBLE, openKubeClient } from "./kube-client.ts";
+import { apply, run } from "./kubectl.ts";
 
 /** The part of a status that the tests look at. */
 export interface BackupStatus {
   readonly phase?: string;
   readonly archive?: string;
+  readonly archives?: readonly ArchiveStatus[];
   readonly gaps?: number;
   readonly lastVerifiedTime?: string;
   readonly conditions?: readonly { readonly message: string }[];
@@ -15,8 +16,11 @@ export interface BackupStatus {
 
 export class BackupObjects {
   readonly #namespace: string;
+  readonly #patienceMs: number;
+  readonly #client = openKubeClient();
 
-  constructor(namespace: string) {
+  constructor(namespace: string, patienceMs = 180_000) {
+    this.#patienceMs = patienceMs;
     this.#namespace = namespace;
   }
 
@@ -33,17 +37,28 @@ export class BackupObjects {
     await this.apply("EnsembleBackupStore", name, { volume: { claimName: name } });
   }
 
+  /** Reads an object such as "ensemblebackup daily". Polling with kubectl would take half a core. */
+  async status(what: string): Promise<BackupStatus> {
+    const [kind = "", name = ""] = what.split(" ");
+    const type = { ...ENSEMBLE, kind, plural: `${kind}s` };
+    const object = await this.#client.get(type, { namespace: this.#namespace, name });
+    if (!object) throw new Error(`There is no ${what} in ${this.#namespace}`);
+    return (object as { status?: BackupStatus }).status ?? {};
+  }
+
   /** Waits until an object reports a phase, with a message that has these words. */
   async whenPhase(what: string, phase: string, words = ""): Promise<BackupStatus> {
     let status: BackupStatus = {};
     const hasPhase = async (): Promise<boolean> => {
-      ({ status = {} } = await get<{ status?: BackupStatus }>(`${what} -n ${this.#namespace}`));
+      status = await this.status(what);
       return status.phase === phase && (status.conditions?.[0]?.message ?? "").includes(words);
     };
-    await eventually(`${what} is ${phase}`, hasPhase, PATIENCE_MS).catch(async (cause: unknown) => {
-      const { stdout } = await run("kubectl", ["get", "ens,pods,events", "-n", this.#namespace]);
-      throw new Error(`${what}: ${JSON.stringify(status)}\n${stdout}`, { cause });
-    });
+    await eventually(`${what} is ${phase}`, hasPhase, this.#patienceMs).catch(
+      async (cause: unknown) => {
+        const { stdout } = await run("kubectl", ["get", "ens,pods,events", "-n", this.#namespace]);
+        throw new Error(`${what}: ${JSON.stringify(status)}\n${stdout}`, { cause });
+      },
+    );
     return status;
   }
 
@@ -52,6 +67,6 @@ export class BackupObjects {
     const pod = ["exec", "-n", this.#namespace, `deploy/${schedule}-archiver`, "--"];
     const log = ["ensemble", "backup", "log", location, "--path", path, "--json"];
     const isThere = async () => (await run("kubectl", [...pod, ...log])).stdout.includes(path);
-    await eventually(`the archive of ${schedule} has ${path}`, isThere, PATIENCE_MS);
+    await eventually(`the archive of ${schedule} has ${path}`, isThere, this.#patienceMs);
   }
 }

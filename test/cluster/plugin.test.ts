@@ -1,25 +1,31 @@
-/**
- * Tests of `kubectl ensemble`, through the real kubectl. `backups.test.ts` runs them on its
- * ensemble of three members, which has a store and a schedule.
- */
+/** `kubectl ensemble` through the real kubectl, on three members with a store and a schedule. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import path from "node:path";
-import { expect, onTestFinished, test } from "vitest";
-import type { LogRecord } from "../../../src/cli/kubectl/log-lines.ts";
-import type { EnsembleStatus } from "../../../src/operator/inspect/read-status.ts";
-import { findSecrets } from "../../support/secrets/find-secrets.ts";
-import { OPERATOR_NAMESPACE, type EnsembleOnCluster } from "./ensemble-on-cluster.ts";
-import { clusterEnv, get, kubectl, must, run, type Ran } from "./kubectl.ts";
-import { NODES } from "./nodes.ts";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import type { LogRecord } from "../../src/cli/kubectl/log-lines.ts";
+import type { EnsembleStatus } from "../../src/operator/inspect/read-status.ts";
+import { findSecrets } from "../support/secrets/find-secrets.ts";
+import { BackupObjects } from "./support/backup-objects.ts";
+import {
+  EnsembleOnCluster,
+  OPERATOR_NAMESPACE,
+  installOperator,
+  removeOperator,
+} from "./support/ensemble-on-cluster.ts";
+import { apply, clusterEnv, get, kubectl, must, run, type Ran } from "./support/kubectl.ts";
+import { NODES, ONE_IN_EACH_ZONE } from "./support/nodes.ts";
 
 const PATIENCE_MS = 120_000;
 const withRetry = { timeout: PATIENCE_MS, interval: 200 };
 
+const namespace = "backups";
+const ensemble = new EnsembleOnCluster(namespace, "three");
+
 /** Runs a command of the plugin in the ensemble's namespace. */
-function plugin({ namespace }: EnsembleOnCluster, line: string): Promise<Ran> {
+function plugin(line: string): Promise<Ran> {
   return run("kubectl", ["ensemble", "-n", namespace, ...line.split(" ")]);
 }
 
@@ -53,15 +59,36 @@ async function unpack(archive: string): Promise<{ names: string; text: string }>
   return { names, text };
 }
 
-/** The ensemble has the node `/app/config` with the data `precious`. */
-export function testHealthyEnsemble(ensemble: EnsembleOnCluster): void {
-  const { namespace } = ensemble;
+beforeAll(async () => {
+  await installOperator();
+  await apply({ apiVersion: "v1", kind: "Namespace", metadata: { name: namespace } });
+  const backups = new BackupObjects(namespace);
+  await backups.storeOnVolume("offsite");
+  await ensemble.want({
+    storage: { size: "100Mi" },
+    config: { tickTime: 500 },
+    resources: { requests: { cpu: "10m", memory: "64Mi" }, limits: { memory: "512Mi" } },
+    podTemplate: { ...ONE_IN_EACH_ZONE, terminationGracePeriodSeconds: 10 },
+  });
+  await ensemble.whenReady(PATIENCE_MS);
+  await backups.apply("EnsembleBackupSchedule", "three", { ensemble: "three", store: "offsite" });
+  await backups.whenPhase("ensemblebackupschedule three", "Archiving");
+  for (const node of ["/app", "/app/config precious"]) {
+    await kubectl(`exec -n ${namespace} three-0 -- ensemble shell create ${node}`);
+  }
+});
 
+afterAll(async () => {
+  await kubectl(`delete namespace ${namespace} --ignore-not-found --timeout=110s`);
+  await removeOperator();
+});
+
+describe("On a healthy ensemble", () => {
   test("status, doctor and top reach all members", async () => {
     const [status, doctor, top] = await Promise.all([
-      plugin(ensemble, "status"),
-      plugin(ensemble, "doctor --only voters --verbose"),
-      plugin(ensemble, "top --once"),
+      plugin("status"),
+      plugin("doctor --only voters --verbose"),
+      plugin("top --once"),
     ]);
     expect(status).toMatchObject({ code: 0, stderr: "" });
     expect(status.stdout).toMatch(/^WELL {2}backups\/three serves: 3 of 3 voters/u);
@@ -78,13 +105,11 @@ export function testHealthyEnsemble(ensemble: EnsembleOnCluster): void {
     const following = start("kubectl", "ensemble", "logs", "-n", namespace, "-f", "--json");
     await expect.poll(following.output, withRetry).toContain("Role changed");
     const from = following.output().length;
-    expect((await plugin(ensemble, `transfer-leader --to ${to}`)).stdout).toContain(
-      `${to} leads now`,
-    );
+    expect((await plugin(`transfer-leader --to ${to}`)).stdout).toContain(`${to} leads now`);
     await expect.poll(() => ensemble.leader(), withRetry).toBe(to);
     const isLeading = new RegExp(`"pod":"${to}".*"Role changed".*"lead`, "u");
     await expect.poll(() => following.output().slice(from), withRetry).toMatch(isLeading);
-    const { stdout } = await plugin(ensemble, "logs --since 1h --json");
+    const { stdout } = await plugin("logs --since 1h --json");
     const records = stdout
       .trim()
       .split("\n")
@@ -96,7 +121,7 @@ export function testHealthyEnsemble(ensemble: EnsembleOnCluster): void {
 
   test("report has objects, logs and metrics, but neither data nor secrets", async () => {
     const archive = path.join(await makeFolder(), "report.tar.gz");
-    expect(await plugin(ensemble, `report -o ${archive}`)).toMatchObject({ code: 0, stderr: "" });
+    expect(await plugin(`report -o ${archive}`)).toMatchObject({ code: 0, stderr: "" });
     const { names, text } = await unpack(archive);
     const wanted = ["doctor.txt", "events.txt", "Ensemble/three.yaml", "Secret/three-admin.yaml"];
     for (const name of [
@@ -127,7 +152,7 @@ export function testHealthyEnsemble(ensemble: EnsembleOnCluster): void {
     }));
     const kubeconfig = path.join(folder, "kubeconfig");
     await writeFile(kubeconfig, JSON.stringify({ ...config, users }));
-    const asViewer = (line: string) => plugin(ensemble, `${line} --kubeconfig ${kubeconfig}`);
+    const asViewer = (line: string) => plugin(`${line} --kubeconfig ${kubeconfig}`);
     const archive = path.join(folder, "report.tar.gz");
     const [report, backup] = await Promise.all([
       asViewer(`report -o ${archive}`),
@@ -146,18 +171,16 @@ export function testHealthyEnsemble(ensemble: EnsembleOnCluster): void {
       stderr: expect.stringContaining(`${lack} create ensemblebackups.ensemble.dev`),
     });
   });
-}
+});
 
-/** The ensemble has the node `/app/config`, and one store. `tutorial.test.ts` types the name. */
-export function testRestore(ensemble: EnsembleOnCluster): void {
-  const { namespace } = ensemble;
-
+// `tutorial.test.ts` types the name.
+describe("Before a restore", () => {
   test("restore changes nothing unless the name is typed", async () => {
-    expect(await plugin(ensemble, "backup --name mine")).toMatchObject({ code: 0 });
+    expect(await plugin("backup --name mine")).toMatchObject({ code: 0 });
     const [dry, unasked] = await Promise.all([
-      plugin(ensemble, "restore --backup mine --dry-run"),
-      plugin(ensemble, "restore --backup mine"),
-      plugin(ensemble, "shell -- set /app/config spoilt"),
+      plugin("restore --backup mine --dry-run"),
+      plugin("restore --backup mine"),
+      plugin("shell -- set /app/config spoilt"),
     ]);
     await kubectl("create --dry-run=server -f -", dry.stdout);
     expect(unasked).toMatchObject({ code: 2, stderr: expect.stringContaining("--yes") });
@@ -168,12 +191,12 @@ export function testRestore(ensemble: EnsembleOnCluster): void {
     await terminal.exit;
     expect(terminal.output()).toContain("Nothing was changed");
     expect(await kubectl(`get ensemblerestores -n ${namespace} -o name`)).not.toContain("typed");
-    expect((await plugin(ensemble, "shell -- get /app/config")).stdout).toContain("spoilt");
+    expect((await plugin("shell -- get /app/config")).stdout).toContain("spoilt");
   });
-}
+});
 
-/** Leaves the ensemble broken, and the operator stopped. */
-export function testBrokenEnsemble(ensemble: EnsembleOnCluster): void {
+// This comes last, because it leaves the ensemble broken.
+describe("On a broken ensemble", () => {
   test("status tells the truth without a quorum and without an operator", async () => {
     const operator = `deployment/ensemble-operator -n ${OPERATOR_NAMESPACE}`;
     const nodes = NODES.join(" ");
@@ -204,10 +227,7 @@ export function testBrokenEnsemble(ensemble: EnsembleOnCluster): void {
       members: [{ state: "Unschedulable" }, { state: "Unschedulable" }, { state: "has no leader" }],
       next: expect.stringContaining("No node takes three-0"),
     });
-    const [backup, logs] = await Promise.all([
-      plugin(ensemble, "backup"),
-      plugin(ensemble, "logs"),
-    ]);
+    const [backup, logs] = await Promise.all([plugin("backup"), plugin("logs")]);
     expect(backup).toMatchObject({
       code: 4,
       stderr: expect.stringContaining("The operator does not run"),
@@ -218,4 +238,4 @@ export function testBrokenEnsemble(ensemble: EnsembleOnCluster): void {
       stderr: expect.stringContaining("three-0: Unschedulable"),
     });
   });
-}
+});
