@@ -6,12 +6,15 @@ export const CORRECTIONS: Readonly<Record<string, string>> = {
   "ensemble backup create --id: default": "with one id for all, it failed beside an archiver",
   "ensemble backup archive --id: default": "with one id for all, it failed beside an archiver",
   "ensemble export --id: default": "with one id for all, it failed beside an archiver",
-  "package export ./*":
-    "it opened every inner file by mistake; what is documented is still exported",
+};
+
+/** Facts of inner code that 0.2.0 replaced. The changelog names them under "Before you upgrade". */
+export const REPLACED: Readonly<Record<string, string>> = {
+  "wire: type EncodedNode": "`SnapshotSink.takeEncoded` takes many nodes at once",
 };
 
 /**
- * The facts in which the first release holds against the second, because both kinds of scripts can
- * work. The second release reported a mistake in these lines, and stored a part of the value.
+ * The facts in which the first build of 0.1.0 holds against the second, because both kinds of
+ * scripts can work. The second reported a mistake in these lines, and stored a part of the value.
  */
 export const FIRST_HOLDS = /^'shell -s \$SERVER' with "\w+ \/escaped\b/u;

@@ -32,9 +32,9 @@ for (const store of STORES) {
 
 async function recordOffers(): Promise<void> {
   const offers = OFFERS.filter(({ name }) => wanted.includes(name));
-  if (offers.length === 0) return;
-  await using site = await openSite(version);
   for (const { name, observe } of offers) {
+    // On a shared server, the requests of one offer would become promised metrics.
+    await using site = await openSite(version);
     const facts = await observe(site);
     writeFacts(offerFile(release, name), facts);
     console.log(`${release} ${name}: ${Object.keys(facts).length} facts`);

@@ -1,9 +1,9 @@
 /**
  * Command lines that are run in this order against a real server. Each is the words after
  * `ensemble`. `$SERVER` is the server, `$NOBODY` a free port, `$DIR` a folder with `FILES`, and
- * `$APACHE` the data folder of a ZooKeeper server.
+ * `$APACHE` the data folder of a ZooKeeper server. Since 0.2.0, `$SESSION` owns the node `/held`.
  */
-import { FIRST, SECOND } from "../support/recordings.ts";
+import { FIRST, SECOND, THIRD } from "../support/recordings.ts";
 
 export interface CommandCase {
   /** The first release that has the command. */
@@ -23,6 +23,7 @@ export interface CommandCase {
 
 export const FILES: Readonly<Record<string, string>> = {
   "good.cfg": "dataDir=$DIR/unused\nclientPort=$NOBODY_PORT\nadmin.enableServer=false\n",
+  "into.cfg": "dataDir=$DIR/into\nclientPort=$NOBODY_PORT\nadmin.enableServer=false\n",
   "wrong.cfg": "dataDir=$DIR/unused\nclientPort=many\n",
   "no-folder.cfg":
     "dataDir=$DIR/good.cfg/below\nclientPort=$NOBODY_PORT\nadmin.enableServer=false\n",
@@ -172,7 +173,27 @@ const second: Case[] = [
   code("run-once /once -s $SERVER -- true"),
 ];
 
+const third: Case[] = [
+  ...["docs", "docs start/local", "docs tools/doctor#voters", "docs nonsense"].map((w) => code(w)),
+  code("sessions -s $SERVER -t 60000 --sort watches --limit 5"),
+  types("sessions -s $SERVER -t 60000 --json /held"),
+  code("sessions -s $NOBODY -t 100"),
+  ...["nonsense", "0x1"].map((id) => code(`end-session -s $SERVER -t 60000 ${id}`)),
+  types("end-session -s $SERVER -t 60000 --json $SESSION"),
+  shell("stat /held"),
+  ...["", " --to 1", " --to 7"].map((to) => code(`transfer-leader -s $SERVER -t 60000${to}`)),
+  code("restore $DIR/archive --into $DIR/into.cfg"),
+  types("restore $DIR/archive --into $DIR/into.cfg --json"),
+  code("restore $DIR/archive $DIR/late --zxid 0x7f00000000"),
+  code("backup verify $DIR/archive --ensemble zookeeper~1"),
+  text("shell -s $SERVER get /secret", {
+    env: { ENSEMBLE_AUTH: "digest:alice:secret" },
+    isProcess,
+  }),
+];
+
 export const COMMAND_CASES: readonly CommandCase[] = [
   ...first.map((one) => ({ ...one, since: FIRST })),
   ...second.map((one) => ({ ...one, since: SECOND })),
+  ...third.map((one) => ({ ...one, since: THIRD })),
 ];

@@ -3,7 +3,8 @@ import { cpSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { findFreePorts } from "../../support/processes/ports.ts";
 import { parseLines, typesOf, valuesOf, type Facts } from "../support/facts.ts";
-import { runProcess } from "../support/version.ts";
+import { THIRD } from "../support/recordings.ts";
+import { openClient, runProcess } from "../support/version.ts";
 import { COMMAND_CASES, FILES, type CommandCase } from "./command-cases.ts";
 import type { Site } from "./site.ts";
 
@@ -27,7 +28,7 @@ export async function observeCommandLines({ version, server, folder }: Site): Pr
   for (const [name, text] of Object.entries(FILES)) writeFileSync(join(folder, name), fill(text));
 
   const facts: Facts = {};
-  for (const one of COMMAND_CASES.filter(({ since }) => version.includes(since))) {
+  const observe = async (one: CommandCase): Promise<void> => {
     const args = one.line.split(" ").map(fill);
     const env = Object.entries(one.env ?? {}).map(([name, value]) => [name, fill(value)] as const);
     const options = { input: one.input, env: Object.fromEntries(env) };
@@ -38,7 +39,16 @@ export async function observeCommandLines({ version, server, folder }: Site): Pr
     while (`${name}: exit code` in facts) name += " again";
     facts[`${name}: exit code`] = exitCode;
     describeOutput(one, `${name}: output`, unfill(stdout), facts);
-  }
+  };
+  const cases = COMMAND_CASES.filter(({ since }) => version.includes(since));
+  const olderCount = COMMAND_CASES.findIndex(({ since }) => since === THIRD);
+  for (const one of cases.slice(0, olderCount)) await observe(one);
+  if (!version.includes(THIRD)) return facts;
+  // The older cases were recorded without this session.
+  await using holder = await openClient(version, server.address);
+  await holder.create("/held", "", { mode: "ephemeral" });
+  places.push(["$SESSION", `0x${holder.sessionId.toString(16)}`]);
+  for (const one of cases.slice(olderCount)) await observe(one);
   return facts;
 }
 

@@ -2,8 +2,9 @@
 import { join } from "node:path";
 import type * as Idle from "../../../src/cli/idle-program.ts";
 import { runCommand } from "../../support/processes/run-command.ts";
-import { THERE, isSame, type Facts, type Keeps } from "../support/facts.ts";
-import { SECOND } from "../support/recordings.ts";
+import { THERE, isSame, typesOf, type Facts, type Keeps } from "../support/facts.ts";
+import { SECOND, THIRD } from "../support/recordings.ts";
+import { start } from "../support/running.ts";
 import { load, outputOf, type Version } from "../support/version.ts";
 import { describeCommand } from "./describe-command.ts";
 import type { Site } from "./site.ts";
@@ -20,7 +21,17 @@ export async function observeCommands(site: Site): Promise<Facts> {
     facts[`shell command ${name}`] = THERE;
     for (const flag of flags) facts[`shell command ${name} ${flag}`] = THERE;
   }
+  if (site.version.includes(THIRD))
+    typesOf("ensemble up --json: output", await readUpLine(site), facts);
   return facts;
+}
+
+/** Returns the line that tells a program that the ensemble serves. */
+async function readUpLine({ version, folder }: Site): Promise<unknown> {
+  const ports = ["client", "peer", "admin"].flatMap((kind) => [`--${kind}-port-base`, "0"]);
+  const args = ["up", "--json", "--no-console", "--data-dir", "up", ...ports];
+  await using up = await start(version, folder, args);
+  return JSON.parse(await up.until(() => /^\{.*"connectionString".*\n/mu.exec(up.output())?.[0]));
 }
 
 /** A command may take more words than before, and may not demand more. */

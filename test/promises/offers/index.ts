@@ -6,6 +6,7 @@ import { observeConfigKeys } from "./config-keys.ts";
 import { observeExports } from "./library-exports.ts";
 import { observeLibraryCalls } from "./library-calls.ts";
 import { observeMetrics } from "./metrics.ts";
+import { observeMonitor } from "./monitor.ts";
 import { observeRoutes } from "./routes.ts";
 import { keepsField, observeCharts, observeCrds } from "./schemas.ts";
 import type { Site } from "./site.ts";
@@ -25,6 +26,7 @@ export const OFFERS: readonly Offer[] = [
   { name: "config-keys", observe: observeConfigKeys },
   { name: "routes", observe: observeRoutes },
   { name: "metrics", observe: observeMetrics },
+  { name: "monitor", observe: observeMonitor },
   { name: "crds", observe: observeCrds, keeps: keepsField },
   { name: "charts", observe: observeCharts, keeps: keepsField },
   { name: "library-exports", observe: observeExports },

@@ -1,8 +1,10 @@
 /** A program that uses the library of a version, and observes the result of each call. */
+import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import type * as Library from "../../../src/index.ts";
-import { valuesOf, type Facts } from "../support/facts.ts";
-import { SECOND } from "../support/recordings.ts";
-import { loadLibrary } from "../support/version.ts";
+import type * as Testing from "../../../src/testing/index.ts";
+import { THERE, valuesOf, type Facts } from "../support/facts.ts";
+import { SECOND, THIRD } from "../support/recordings.ts";
+import { load, loadLibrary } from "../support/version.ts";
 import type { Site } from "./site.ts";
 
 interface Program {
@@ -36,8 +38,13 @@ export async function observeLibraryCalls({ version, server }: Site): Promise<Fa
       await useLaterCalls({ library, client, see });
       await useRecipes({ library, client, see });
       await see("connect", async () => (await library.connect(address)).close());
+      await useRefusedRecipes({ library, client, see });
     }
-    // The second release lacks this way to connect, so only the first one promises it.
+    if (version.includes(THIRD)) {
+      await useHelpers({ library, client, see });
+      await useTestServers(await load<typeof Testing>(version, "src/testing/index.ts"), see);
+    }
+    // The second build of 0.1.0 lacks this way to connect.
     if ("connect" in library.EnsembleClient) {
       await see("EnsembleClient.connect", async () => {
         const other = await library.EnsembleClient.connect(address, { sessionTimeoutMs: 20_000 });
@@ -194,4 +201,108 @@ async function useRecipes({ library, client, see }: Program): Promise<void> {
     using config = await library.LiveConfig.open(client, "/t", (text) => `parsed ${text}`);
     return config.value;
   });
+}
+
+/** A refused write of a recipe is a `MultiError` in 0.1.0, and names the call in 0.2.0. */
+async function useRefusedRecipes({ library, client, see }: Program): Promise<void> {
+  const counter = new library.Counter(client, "/refusing-counter");
+  const queue = new library.Queue(client, "/refusing-queue");
+  const calls = { "Counter#add": () => counter.add(1n), "Queue#put": () => queue.put("job") };
+  for (const call of Object.values(calls)) await call();
+  const readOnly = [{ perms: library.Perms.read, id: { scheme: "world", id: "anyone" } }];
+  const folders = (await client.getChildren(queue.path)).children.map((n) => `${queue.path}/${n}`);
+  for (const path of [counter.path, queue.path, ...folders]) await client.setAcl(path, readOnly);
+  for (const [name, call] of Object.entries(calls)) {
+    await see(`${name} without the right`, async () => {
+      const error: unknown = await call().catch((failure: unknown) => failure);
+      if (!(error instanceof library.ZkError)) return error;
+      const path = error.path?.replace(/receipt-.*/u, "receipt-ID");
+      const seen = { name: error.name, code: error.code, path };
+      if (!(error instanceof library.MultiError)) return seen;
+      return { ...seen, MultiError: { failedIndex: error.failedIndex, codes: error.codes } };
+    });
+  }
+}
+
+/** The calls that came with 0.2.0. */
+async function useHelpers({ library, client, see }: Program): Promise<void> {
+  await see("ensurePath", () => client.ensurePath("/h/a/b"));
+  await see("createOrSet of no node", () => client.createOrSet("/h/text", "one"));
+  await see("createOrSet", () => client.createOrSet("/h/text", "two"));
+  await see("getText", () => client.getText("/h/text"));
+  await see("setJson", () => client.setJson("/h/a", { list: [1] }));
+  await see("getJson", () => client.getJson("/h/a"));
+  await see("getJson of other text", () => client.getJson("/h/text"));
+  await see("deleteSubtree", () => client.deleteSubtree("/h").then(() => client.exists("/h")));
+  await see("digestAcl", () => library.digestAcl("alice", "secret"));
+  await see("toJson", () => library.toJson({ list: [1] }));
+  await see("ReentrantLock", () => {
+    const lock = new library.ReentrantLock(client, "/reentrant", { id: "me" });
+    return lock.run(() => lock.run(async () => (await client.exists("/reentrant"))?.numChildren));
+  });
+  await see("Election#latch", async () => {
+    const election = new library.Election(client, "/latch", { id: "me" });
+    const latch = election.latch();
+    const seen = [(await latch.whenLeading()).isHeld, (await election.leader())?.id];
+    await latch.close();
+    return [...seen, await election.leader()];
+  });
+  await see("KeptNode", async () => {
+    const node = await library.KeptNode.create(client, "/kept", "one");
+    const { text } = await client.getText("/kept");
+    await node.remove();
+    return [text, await client.exists("/kept")];
+  });
+  await see("Queue#putJson", async () => {
+    const queue = new library.Queue(client, "/json-queue");
+    await queue.putJson({ job: 1 });
+    const item = await queue.take();
+    await item.done();
+    return item.json();
+  });
+  for (const channel of ["tracing:ensemble:client:request:start", "ensemble:client:watch"]) {
+    await see(`channel ${channel}`, async () => {
+      const fields: Facts = {};
+      const note = (message: unknown): void => {
+        for (const field of Object.keys(message as object)) fields[field] = THERE;
+      };
+      subscribe(channel, note);
+      await client.getData("/a", { watch: () => undefined });
+      await client.setData("/a", "traced");
+      await client.sync("/a");
+      unsubscribe(channel, note);
+      return fields;
+    });
+  }
+}
+
+async function useTestServers(testing: typeof Testing, see: Program["see"]): Promise<void> {
+  await using ensemble = await testing.startEnsemble({ servers: 1, timeoutMs: 120_000 });
+  const options = { sessionTimeoutMs: 120_000 };
+  const [anna, ben] = [await ensemble.connect(options), await ensemble.connect(options)];
+  const masked = (address: string): string => address.replace(/\d+$/u, "PORT");
+  await see("testing: connectString", () => masked(ensemble.connectString));
+  await see("testing: servers", () => ensemble.servers.map(({ id }) => id));
+  await see("testing: leader", () => ensemble.leader());
+  await see("testing: log", async () => typeof (await ensemble.log(1)));
+  await see("testing: expireSession", async () => {
+    await anna.create("/anna", "", { mode: "ephemeral" });
+    await ensemble.expireSession(anna);
+    return ben.exists("/anna");
+  });
+  await ben.create("/kept", "data");
+  await see("testing: cutOff", () => ensemble.cutOff(ben));
+  await see("testing: restore", () => ensemble.restore(ben));
+  await see("testing: openRoute", async () => {
+    const route = await ensemble.openRoute();
+    await route.cut();
+    await route.restore();
+    return masked(route.connectString);
+  });
+  await see("testing: killLeader", () => ensemble.killLeader());
+  await see("testing: restart", async () => {
+    await ensemble.restart(1);
+    return (await (await ensemble.connect(options)).getText("/kept")).text;
+  });
+  await see("testing: kill", () => ensemble.kill(1));
 }

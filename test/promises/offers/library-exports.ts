@@ -2,13 +2,20 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { THERE, valuesOf, type Facts } from "../support/facts.ts";
-import { SECOND } from "../support/recordings.ts";
+import { SECOND, THIRD } from "../support/recordings.ts";
 import { load, type Version } from "../support/version.ts";
 import type { Site } from "./site.ts";
 
-/** The library of the first release. Later versions use this file for their other parts too. */
-const CLIENT = "src/client/index.ts";
-const PACKAGE = "src/index.ts";
+const isSecond = ({ includes }: Version): boolean => includes(SECOND) && !includes(THIRD);
+
+/** The entries of the library, each with the prefix of its facts and the releases that export it. */
+const ENTRIES: readonly (readonly [string, string, (version: Version) => boolean])[] = [
+  ["src/index.ts", "", ({ includes }) => includes(SECOND)],
+  ["src/client/index.ts", "client: ", () => true],
+  ["src/recipes/index.ts", "recipes: ", isSecond],
+  ["src/wire/index.ts", "wire: ", isSecond],
+  ["src/testing/index.ts", "testing: ", ({ includes }) => includes(THIRD)],
+];
 
 export async function observeExports({ version }: Site): Promise<Facts> {
   const read = (file: string): string => readFileSync(join(version.root, file), "utf8");
@@ -16,8 +23,8 @@ export async function observeExports({ version }: Site): Promise<Facts> {
   const { bin, exports = {} } = JSON.parse(read("package.json")) as Record<string, object>;
   for (const name of Object.keys(bin ?? {})) facts[`program ${name}`] = THERE;
   for (const name of Object.keys(exports)) facts[`package export ${name}`] = THERE;
-  for (const file of filesOf(version)) {
-    const prefix = file === CLIENT ? "client: " : "";
+  for (const [file, prefix, isExportedBy] of ENTRIES) {
+    if (version.isRelease && !isExportedBy(version)) continue;
     for (const [name, value] of Object.entries(await load<object>(version, file))) {
       if (typeof value === "function") describeFunction(prefix + name, value as object, facts);
       else valuesOf(prefix + name, value, facts);
@@ -28,14 +35,11 @@ export async function observeExports({ version }: Site): Promise<Facts> {
     for (const [, names = ""] of read(file).matchAll(/^export type \{([^}]*)\}/gmu)) {
       for (const name of names.match(/\w+/gu) ?? []) facts[`${prefix}type ${name}`] = THERE;
     }
+    for (const name of read(file).match(/(?<=[{,]\s+type )\w+/gu) ?? []) {
+      facts[`${prefix}type ${name}`] = THERE;
+    }
   }
   return facts;
-}
-
-/** A release promises the library that it has. Today's code must have both. */
-function filesOf(version: Version): string[] {
-  if (!version.isRelease) return [PACKAGE, CLIENT];
-  return [version.includes(SECOND) ? PACKAGE : CLIENT];
 }
 
 function describeFunction(name: string, value: object, facts: Facts): void {

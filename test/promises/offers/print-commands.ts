@@ -1,6 +1,6 @@
 /**
- * The first release builds its commands only when it runs. Node.js loads this file before it. The
- * program then prints its definitions as facts, instead of parsing its arguments.
+ * The first build of 0.1.0 builds its commands only when it runs. Node.js loads this file before
+ * it. The program then prints its definitions as facts, instead of parsing its arguments.
  */
 import { createRequire } from "node:module";
 import type * as Commander from "commander";

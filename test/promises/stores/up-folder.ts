@@ -9,7 +9,7 @@ import type { Version } from "../support/version.ts";
 import { changeSample, openSampleClient, readTreeAt, writeSample } from "./sample-tree.ts";
 import type { Store } from "./store.ts";
 
-const MANIFEST = `apiVersion: ensemble.dev/v1
+export const UP_MANIFEST = `apiVersion: ensemble.dev/v1
 kind: Ensemble
 metadata:
   name: kept
@@ -24,7 +24,7 @@ export const upFolder: Store = {
   name: "up-folder",
   since: FIRST,
   async write(version, folder) {
-    writeFileSync(join(folder, "ensemble.yaml"), MANIFEST);
+    writeFileSync(join(folder, "ensemble.yaml"), UP_MANIFEST);
     await using up = await startUp(version, folder);
     const client = await openSampleClient(version, up.addresses.join());
     await writeSample(client);
@@ -48,7 +48,7 @@ export const upFolder: Store = {
 };
 
 /** Runs the ensemble on any free ports, because those in the folder may be taken. */
-async function startUp(version: Version, folder: string) {
+export async function startUp(version: Version, folder: string) {
   const flags = ["--data-dir", "up", "--client-port-base", "0", "--peer-port-base", "0"];
   if (version.includes(SECOND)) flags.push("--no-console");
   const up = await start(version, folder, ["up", "ensemble.yaml", ...flags]);

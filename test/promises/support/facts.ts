@@ -65,6 +65,8 @@ const VARYING = /[zZ]xid|[tT]ime|[sS]ession|[oO]wner|token|digest|Ms$|[sS]econds
 export function valuesOf(name: string, value: unknown, facts: Facts = {}): Facts {
   if (value instanceof Uint8Array) {
     facts[name] = `(bytes) ${Buffer.from(value).toString("latin1")}`;
+  } else if (typeof value === "function") {
+    facts[name] = "function";
   } else if (typeof value !== "object" || value === null) {
     const isJson = ["string", "number", "boolean"].includes(typeof value);
     facts[name] = isJson ? value : `(${typeof value}) ${String(value)}`;

@@ -41,7 +41,7 @@ export async function load<Module>(version: Version, ...files: string[]): Promis
   return (await import(file)) as Module;
 }
 
-/** Returns the client library. The first release had it only in the client's folder. */
+/** Returns the client library. The first build of 0.1.0 had it only in the client's folder. */
 export function loadLibrary(version: Version): Promise<typeof Library> {
   return load(version, "src/index.ts", "src/client/index.ts");
 }
