@@ -1,6 +1,6 @@
 /**
  * Merges the small segments in an archive: those of format 1 (0.1.0), of archivers that were
- * stopped, and of several archivers side by side. A segment goes only after another holds all of it.
+ * stopped, and of several archivers side by side. A segment goes only once another holds all of it.
  */
 import { payloadZxid } from "../../wire/index.ts";
 import type { Archive } from "../archive/archive.ts";
