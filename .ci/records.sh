@@ -18,7 +18,7 @@ record() {
 }
 
 # last_record SLICE [COMMIT]: fails if there is none
-last_record() { grep -s "^${2:+$2 }" "$records/$1.txt" | tail -n 1; }
+last_record() { grep -sE '^\S+ [a-z]+ [0-9]+ \S+ \S+$' "$records/$1.txt" | grep "^${2:+$2 }" | tail -n 1; }
 
 # Prints the oldest seed that has failed and not passed since, so that luck cannot hide a fault.
 failing_seed() {
@@ -42,12 +42,12 @@ open_slices() {
 count_records() {
   local state
   state=$(checkout_state)
+  echo "The last output of each slice is in $records"
   if [[ $state == *+ ]]; then
     echo "The checkout has changes that are not committed, so no result counts for it"
   else
     echo "$(($# - $(open_slices "$@" | wc -l))) of $# slices have passed on ${state:0:8}"
   fi
-  echo "The last output of each slice is in $records"
 }
 
 # list_records SLICE...: prints the last result on this commit, or else on any other
@@ -59,7 +59,7 @@ list_records() {
   print_row SLICE RESULT DURATION COMMIT TIME SEED
   for name in "$@"; do
     if read -r commit result seconds seed time < <(last_record "$name" "$state" || last_record "$name"); then
-      [[ $commit == "$state" ]] || commit+=" (other)"
+      [[ ${commit%+} == "${state%+}" ]] || commit+=" (other)"
       seconds=$(printf '%dm%02ds' $((seconds / 60)) $((seconds % 60)))
       failing=$(failing_seed "$name")
       [[ ${failing:-$seed} == "$seed" ]] || seed+=", but $failing has failed"

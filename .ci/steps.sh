@@ -6,10 +6,15 @@
 # ENSEMBLE_ONLY   names of the steps of the gate to run
 set -uo pipefail
 script=$(realpath "$0")
+ENSEMBLE_CACHE=$(realpath -m "${ENSEMBLE_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/ensemble}")
 cd "$(dirname "$script")/.." || exit 1
 
-export CI=1 NO_COLOR=1
-export ENSEMBLE_CACHE=${ENSEMBLE_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/ensemble}
+export CI=1 NO_COLOR=1 ENSEMBLE_CACHE
+
+if [[ $* == --help || $* == -h ]]; then
+  sed -n '2,/^[^#]/s/^# //p' "$script"
+  exit
+fi
 
 loud() { printf '\n!!! %s\n\n' "$*"; }
 
@@ -60,7 +65,7 @@ sum() { node_modules/.bin/node .ci/sum.ts "$reports" "$@"; }
 # MINUTES, skips a test, or changes the checkout outside the folder in `rebuilds`.
 # The output is printed at the end of the step, because steps can run side by side.
 step() {
-  local name=$1 suites=$2 minutes=$3 code from=$SECONDS folder=$reports/$1
+  local name=$1 suites=$2 minutes=$3 code remark='' from=$SECONDS folder=$reports/$1
   shift 3
   if ! is_on "$name"; then
     note_step "$name" off 0 - -
@@ -69,22 +74,23 @@ step() {
   mkdir -p "$folder"
   list_checkout >"$folder/checkout"
   echo "=== $name begins after $SECONDS s; its output grows in $folder/output"
-  ENSEMBLE_REPORT_DIR=$folder timeout --kill-after=60 "${minutes}m" "$@" >"$folder/output" 2>&1 9<&- &
+  # The step ends with this script, also after `kill -9`.
+  ENSEMBLE_REPORT_DIR=$folder setpriv --pdeathsig TERM \
+    timeout --kill-after=60 "${minutes}m" "$@" >"$folder/output" 2>&1 9<&- &
   echo $! >"$folder/pid"
   wait $!
   code=$?
   wait_for_group $!
   rm "$folder/pid"
   {
-    ((code != 124)) || loud "$name took more than $minutes minutes"
+    ((code != 124)) || remark=" (it took more than $minutes minutes)"
     if ! list_checkout | diff "$folder/checkout" -; then
-      loud "The checkout has changed during $name"
-      code=1
+      code=1 remark+=" (the checkout has changed meanwhile)"
     fi
-    printf '\n=== %s ended with %d after %d s\n' "$name" "$code" $((SECONDS - from))
+    printf '\n=== %s ended with %d after %d s%s\n' "$name" "$code" $((SECONDS - from)) "$remark"
   } >>"$folder/output"
   flock "$reports" cat <(printf '\n=== %s: %s\n' "$name" "$*") "$folder/output"
-  note_step "$name" "$code" $((SECONDS - from)) "$suites" "$*"
+  note_step "$name" "$code" $((SECONDS - from)) "$suites" "$*$remark"
   ((code == 0)) && sum --step "$name" "${skipped[@]}" >/dev/null
 }
 
@@ -115,10 +121,11 @@ begin() {
   # A second run would replace the packages under the first.
   exec 9<.
   flock --nonblock 9 || give_up "Another run uses $PWD: wait for its end, or use another clone"
+  [[ $ENSEMBLE_CACHE/ != "$PWD"/* ]] || give_up "ENSEMBLE_CACHE is $ENSEMBLE_CACHE: expected a folder outside the checkout"
   mkdir -p "$ENSEMBLE_CACHE" || give_up "Cannot create ENSEMBLE_CACHE, $ENSEMBLE_CACHE"
   reports=$(mktemp -d) || give_up "Cannot create a temporary folder"
   trap 'rm -rf "$reports"' EXIT
-  trap 'stop_steps; give_up "The run was cancelled"' INT TERM HUP
+  trap 'stop_steps; give_up "The run was cancelled${how_to_go_on-}"' INT TERM HUP
   # A variable that is left in the caller's shell must not choose other seeds, sizes or programs.
   for name in "${!ENSEMBLE_@}" CLUSTER_KUBERNETES; do
     [[ $name == ENSEMBLE_CACHE || $name == ENSEMBLE_CHROMIUM ]] || unset "$name"
@@ -135,9 +142,12 @@ install_npm_packages() {
 # The base image gets the Node.js of the tests.
 build_cluster() { step cluster-build - 60 npm exec --call test/cluster/kubernetes/build.sh; }
 
-# Prints the slowest files and the sum, and exits
+# finish [REMARK]: prints the slowest files and the sum, with the remark before its last line. Exits.
 finish() {
+  local text code
   echo "The run took $((SECONDS / 60)) min $((SECONDS % 60)) s"
-  sum "${skipped[@]}"
-  exit
+  text=$(sum "${skipped[@]}")
+  code=$?
+  printf '%s\n' "${text%$'\n'*}" "$@" "${text##*$'\n'}"
+  exit "$code"
 }

@@ -141,13 +141,13 @@ test("a fresh seed that failed is used until it passes", async () => {
   const { ran } = await run("nightly");
   remove("../fail-one");
   commit();
-  expect((await run("nightly", { ENSEMBLE_SEED: "7" })).ran).toEqual(["one 7"]);
+  expect((await run("nightly one", { ENSEMBLE_SEED: "7" })).ran).toEqual(["one 7"]);
   expect((await run("nightly")).ran).toEqual(ran);
   expect((await run("nightly one")).ran).not.toEqual(ran);
 });
 
 test.each([
-  ["changes the checkout", "touch task", "The checkout has changed during one"],
+  ["changes the checkout", "touch task", "the checkout has changed meanwhile"],
   ["does not run a file that it names", "true test/a.test.ts", "DID NOT RUN: test/a.test.ts"],
   ["needs a variable of the caller", "printenv ENSEMBLE_TEST_PROGRAM", "FAILED with exit code 1"],
 ])("a slice fails if it %s", async (_, command, reason) => {
@@ -156,6 +156,41 @@ test.each([
   expect(code).toBe(1);
   expect(output).toContain(reason);
   expect(output).toContain("0 of 1 slices have passed");
+});
+
+test("a run ends when the commit changes, because its table is outdated", async () => {
+  const { run } = makeRepository(
+    `slice zero git -c user.name=a -c user.email=b commit --allow-empty -m c\n${TABLE}`,
+  );
+  expect(await run("nightly")).toMatchObject({ code: 1, ran: [] });
+});
+
+test.each(['slice four "true', "slcie four true", "slice four"])(
+  "the row '%s' is refused",
+  async (row) => {
+    const { run } = makeRepository(`${row}\n${TABLE}`);
+    expect(await run("nightly")).toMatchObject({
+      code: 1,
+      ran: [],
+      output: expect.stringContaining("broken row"),
+    });
+  },
+);
+
+test("a run without names fails unless all slices have passed", async () => {
+  const { run } = makeRepository();
+  const { code, ran, output } = await run("nightly", { ENSEMBLE_SKIP: "packages,two" });
+  expect([code, ran]).toEqual([1, ["one", "three"]]);
+  expect(output).toMatch(/2 of 3 slices have passed on \w+\n0 passed, 1 failed\n$/u);
+});
+
+test("a slice ends when its run is killed", async () => {
+  const { start, write } = makeRepository();
+  write("task", "#!/bin/sh\ntrap 'echo ended >>../ran' TERM\necho begun >>../ran\nsleep 200\n");
+  const { child, ran } = start("nightly");
+  await expect.poll(ran).toEqual(["begun"]);
+  child.kill("SIGKILL");
+  await expect.poll(ran).toContain("ended");
 });
 
 test("a wrong name is refused before anything runs", async () => {

@@ -33,7 +33,7 @@ export const defects: readonly Defect[] = [
   {
     name: "holes-are-bridged",
     rules: ["wrong", "refused"],
-    edits: [edit("moments/moments", "if (!skipsHoles) break;", "")],
+    edits: [edit("archive/restorable-moments", "if (!skipsHoles) break;", "")],
   },
   {
     name: "no-older-base",

@@ -1,11 +1,10 @@
 /** Simulates whole servers under faults that ordinary seeds seldom draw. */
 import { expect, test } from "vitest";
-import { numberIn } from "../../support/number-in.ts";
 import { expiringOwners, halfKnownChanges } from "./mutations/circumstances.ts";
 import { runSeeds } from "./run-seeds.ts";
 
-const EXPIRY_SEEDS = numberIn("ENSEMBLE_EXPIRY_SEEDS", 4);
-const BLACKOUT_SEEDS = numberIn("ENSEMBLE_BLACKOUT_SEEDS", 8);
+const EXPIRY_SEEDS = 20;
+const BLACKOUT_SEEDS = 150;
 
 test("no watch is lost when connections break while sessions with ephemeral nodes expire", async () => {
   const seeds = Array.from({ length: EXPIRY_SEEDS }, (_, index) => index + 1);
