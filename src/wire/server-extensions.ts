@@ -8,9 +8,10 @@
  *     int  mask of the fields that follow and of the sender's features, see the bits below
  *     …    the fields of the bits that have one, in the order of the bits
  */
+import { isEnsembleId } from "./branch.ts";
 import type { JuteReader } from "./jute-reader.ts";
 import type { JuteWriter } from "./jute-writer.ts";
-import { FENCED_MAX, isEnsembleId } from "./volume-record.ts";
+import { FENCED_MAX } from "./volume-record.ts";
 import { WireError } from "./wire-error.ts";
 
 /** The end of a learner's history, which decides its rank in elections. */

@@ -3,6 +3,7 @@
  * belongs to, and whether its data is complete. Only Ensemble uses the file; ZooKeeper neither
  * writes nor reads it. A disk without the file belongs to no named ensemble and is complete.
  */
+import { branchFromJson, branchToJson, isEnsembleId, parseFields, type Branch } from "./branch.ts";
 import { WireError } from "./wire-error.ts";
 
 /** The record of one disk. */
@@ -20,10 +21,12 @@ export interface VolumeRecord {
    */
   readonly isIncomplete: boolean;
   /**
-   * Identity of the history on the disk, which tells archivers whose transactions they get. Unlike
-   * `ensembleId` it keeps nobody out. Absent until a leader has named the history.
+   * Identity of the history on the disk, which tells archivers whose transactions they get. Absent
+   * until a leader has named the history.
    */
   readonly historyId?: string | undefined;
+  /** Absent if `historyId` keeps nobody out: up to 0.2.0, and under ZooKeeper leaders. */
+  readonly branch?: Branch | undefined;
   /** The incarnations that must never take part again, oldest first; absent if none. */
   readonly fenced?: readonly string[] | undefined;
 }
@@ -38,34 +41,21 @@ export const plainVolume: VolumeRecord = {
   isIncomplete: false,
 };
 
-/** Longest identity of an ensemble, in characters of one byte each. */
-const ID_CHARACTERS_MAX = 64;
-
-/** Whether `text` can be the identity of an ensemble: a UUID, or a similar name. */
-export function isEnsembleId(text: string): boolean {
-  return text.length <= ID_CHARACTERS_MAX && /^[A-Za-z0-9][A-Za-z0-9._-]*$/.test(text);
-}
-
+/** The version stays 1, because 0.2.0 must read the record. It ignores the fields that it lacks. */
 export function formatVolumeRecord(record: VolumeRecord): string {
   const { ensembleId, isIdSettled, isIncomplete, historyId, fenced } = record;
   const fields = { version: 1, ensembleId, isIdSettled, isIncomplete, historyId, fenced };
-  return `${JSON.stringify(fields)}\n`;
+  const branch = record.branch && branchToJson(record.branch);
+  return `${JSON.stringify({ ...fields, branch })}\n`;
 }
 
 /** @throws WireError `bad-value` if the text is not a valid volume record. */
 export function parseVolumeRecord(text: string): VolumeRecord {
-  let value: unknown;
-  try {
-    value = JSON.parse(text);
-  } catch {
-    value = null;
-  }
-  const { version, ensembleId, isIdSettled, isIncomplete, historyId, fenced } = (value ??
-    {}) as Partial<Record<keyof VolumeRecord | "version", unknown>>;
-  const isId = ensembleId === null || (typeof ensembleId === "string" && isEnsembleId(ensembleId));
+  const fields = parseFields(text);
+  const { version, ensembleId, isIdSettled, isIncomplete, historyId, fenced, branch } = fields;
+  const isId = ensembleId === null || isEnsembleId(ensembleId);
   const areFlags = typeof isIdSettled === "boolean" && typeof isIncomplete === "boolean";
-  const isHistoryId =
-    historyId === undefined || (typeof historyId === "string" && isEnsembleId(historyId));
+  const isHistoryId = historyId === undefined || isEnsembleId(historyId);
   const isFenced = fenced === undefined || areIncarnations(fenced);
   if (version !== 1 || !isId || !areFlags || !isHistoryId || !isFenced) {
     throw new WireError("bad-value", "Cannot decode volume record: expected one of version 1");
@@ -76,11 +66,12 @@ export function parseVolumeRecord(text: string): VolumeRecord {
     isIncomplete,
     ...(historyId !== undefined && { historyId }),
     ...(fenced !== undefined && { fenced }),
+    ...(branch !== undefined && { branch: branchFromJson(branch) }),
   };
 }
 
 function areIncarnations(value: unknown): value is string[] {
-  return Array.isArray(value) && value.every((one) => typeof one === "string" && isEnsembleId(one));
+  return Array.isArray(value) && value.every(isEnsembleId);
 }
 
 /**

@@ -1,0 +1,98 @@
+/**
+ * The branch of a disk: what decides whether its history and another one are the same (decision
+ * 0032). Its name is the disk's `historyId`. Disks, votes and joins carry it as JSON.
+ */
+import { WireError } from "./wire-error.ts";
+import { formatHex } from "./zxid.ts";
+
+/** What began a history outside the protocol. */
+export type BranchCause = (typeof CAUSES)[number];
+
+const CAUSES = ["restore", "undo", "recovery", "alone"] as const;
+
+/** Where a history that was made outside the protocol comes from. */
+export interface BranchOrigin {
+  readonly cause: BranchCause;
+  /** The history that it was taken from; null if that had no name. */
+  readonly history: string | null;
+  /** The last transaction that it has of that history. */
+  readonly zxid: bigint;
+  /** Its first epoch. A server that names no branch has it only from this epoch on. */
+  readonly epoch: number;
+  /** The same on all voters that may begin the branch together. */
+  readonly key: string;
+  /** The histories whose loss a person has accepted by making this branch, oldest first. */
+  readonly replaces: readonly string[];
+}
+
+export interface Branch {
+  /** Whether a quorum has stored the history's name. Only then can it have commits of its own. */
+  readonly isSettled: boolean;
+  /** Absent if the history began empty, or before 0.3.0. */
+  readonly origin?: BranchOrigin | undefined;
+}
+
+/** The number of replaced histories that a branch remembers. */
+export const REPLACES_MAX = 32;
+
+const FORMAT = 1;
+
+/** Longest identity of an ensemble, in characters of one byte each. */
+const ID_CHARACTERS_MAX = 64;
+
+/** Whether `text` can be the identity of an ensemble or a history: a UUID, or a similar name. */
+export function isEnsembleId<T>(text: T): text is T & string {
+  if (typeof text !== "string") return false;
+  return text.length <= ID_CHARACTERS_MAX && /^[A-Za-z0-9][A-Za-z0-9._-]*$/.test(text);
+}
+
+/** Joins lists of replaced histories, and keeps the newest. */
+export function joinReplaces(...ids: readonly (string | null | undefined)[]): string[] {
+  return [...new Set(ids.filter(isEnsembleId))].slice(-REPLACES_MAX);
+}
+
+export function branchToJson({ isSettled, origin }: Branch): object {
+  const zxid = origin === undefined ? undefined : formatHex(origin.zxid);
+  return { format: FORMAT, isSettled, origin: origin && { ...origin, zxid } };
+}
+
+/** @throws WireError `bad-value` */
+export function branchFromJson(value: unknown): Branch {
+  const { format, isSettled, origin } = fieldsOf(value);
+  if (format !== FORMAT || typeof isSettled !== "boolean") throw notBranch();
+  if (origin === undefined) return { isSettled };
+  const { cause: given, history, zxid, epoch, key, replaces } = fieldsOf(origin);
+  const cause = CAUSES.find((one) => one === given);
+  const isFrom = history === null || isEnsembleId(history);
+  const isList = Array.isArray(replaces) && replaces.length <= REPLACES_MAX;
+  if (cause === undefined || !isFrom || !isEpoch(epoch) || !isEnsembleId(key)) throw notBranch();
+  if (!isList || !replaces.every(isEnsembleId)) throw notBranch();
+  return { isSettled, origin: { cause, history, zxid: zxidFromJson(zxid), epoch, key, replaces } };
+}
+
+/** @throws WireError `bad-value` */
+export function zxidFromJson(value: unknown): bigint {
+  if (typeof value === "string" && /^0x[0-9a-f]{1,16}$/.test(value)) return BigInt(value);
+  throw notBranch();
+}
+
+export function isEpoch(value: unknown): value is number {
+  return typeof value === "number" && value >= 0 && (value | 0) === value;
+}
+
+export function fieldsOf(value: unknown): Readonly<Record<string, unknown>> {
+  return typeof value === "object" && value !== null ? { ...value } : {};
+}
+
+/** Returns no fields if the text is no JSON. */
+export function parseFields(text: string): Readonly<Record<string, unknown>> {
+  try {
+    return fieldsOf(JSON.parse(text));
+  } catch {
+    return {};
+  }
+}
+
+export function notBranch(): WireError {
+  return new WireError("bad-value", `Cannot decode branch: expected one of format ${FORMAT}`);
+}
