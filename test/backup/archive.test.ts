@@ -3,7 +3,7 @@ import { openArchive } from "../../src/backup/archive/open-archive.ts";
 import { findRanges } from "../../src/backup/archive/restorable-moments.ts";
 import { readMoment } from "../../src/backup/moments/read-moment.ts";
 import type { WantedMoment } from "../../src/backup/names/wanted-moment.ts";
-import { noteCounters, settleTree } from "../../src/backup/restore/settle-tree.ts";
+import { findRaises, noteCounters, settleTree } from "../../src/backup/restore/settle-tree.ts";
 import { drill } from "../../src/backup/upkeep/drill.ts";
 import { prune } from "../../src/backup/upkeep/prune.ts";
 import { OpCode } from "../../src/wire/index.ts";
@@ -128,7 +128,7 @@ test("settleTree() ends sessions, begins an epoch, and gives no sequence number 
   history.create("/n1/lock", 1, true);
   const counters = new Map<string, number>();
   noteCounters(counters, new ArchivedHistory().create("/n1/later", 42));
-  settleTree(tree, 9, counters, START_MS);
+  settleTree(tree, 0x900000001n, findRaises(tree, counters));
   expect([...tree.globalSessions]).toEqual([]);
   expect(tree.getNode("/n1/lock")).toBeUndefined();
   expect(tree.getNode("/n1")).toMatchObject({ cversion: 42, childCount: 0 });

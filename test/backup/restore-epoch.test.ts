@@ -35,8 +35,8 @@ test("a restore marks /zookeeper, and keeps its data and version", () => {
   const header = { clientId: 1n, cxid: 0, zxid: 1n, timeMs: 5, type: OpCode.setData };
   const data = Buffer.from("kept");
   tree.apply(header, { type: OpCode.setData, path: "/zookeeper", data, version: 3 });
-  settleTree(tree, CLOCK, new Map(), NOW_MS);
   const mzxid = makeZxid(CLOCK, 1);
-  expect(tree.getNode("/zookeeper")).toMatchObject({ data, version: 3, mzxid, mtimeMs: NOW_MS });
+  settleTree(tree, mzxid, []);
+  expect(tree.getNode("/zookeeper")).toMatchObject({ data, version: 3, mzxid, mtimeMs: 5 });
   expect(tree.lastProcessedZxid).toBe(mzxid);
 });

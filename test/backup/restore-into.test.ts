@@ -15,11 +15,10 @@ import {
 import { createServer } from "node:net";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { memberZxid } from "../../src/backup/restore/member-start.ts";
 import { switchBack, switchFolders } from "../../src/backup/restore/switch-folders.ts";
 import { registerRestore } from "../../src/cli/index.ts";
 import { Folder, checkDataFolders, nodeFiles, peekVolume } from "../../src/storage/index.ts";
-import { clockEpoch, formatVolumeRecord, makeZxid, zxidEpoch } from "../../src/wire/index.ts";
+import { clockEpoch, formatVolumeRecord, zxidEpoch } from "../../src/wire/index.ts";
 import { linesOf } from "../cli/support/run-commands.ts";
 import { idOf, writeKeys } from "../support/disk-keys.ts";
 import { findFreePorts } from "../support/processes/ports.ts";
@@ -142,10 +141,12 @@ test("an undo leaves room for numbers that only other voters know, once", async 
   expect(await state()).toEqual(once);
 });
 
-test("a standalone server, and a voter without data, take the clock's epoch", async () => {
+test("without data, a standalone server and a voter take the clock's epoch", async () => {
   const [source = "", ...flags] = olderSource();
   const before = clockEpoch(Date.now())!;
   const alone = layOut(false);
+  rmSync(join(alone.server.data, "version-2"), { recursive: true });
+  rmSync(alone.server.log, { recursive: true });
   await alone.into(source, ...flags);
   expect(zxidEpoch((await alone.state()).lastZxid)).toBeGreaterThanOrEqual(before);
   const { server, into, state } = layOut();
@@ -154,8 +155,7 @@ test("a standalone server, and a voter without data, take the clock's epoch", as
   rmSync(server.log, { recursive: true });
   await expect(into(source, ...flags, "--zxid", "0x900000001")).rejects.toThrow("no transaction");
   expect([join(server.data, "version-2"), server.log].filter(existsSync)).toEqual([]);
-  const warnings = [expect.stringContaining("This voter had no data")];
-  expect(await into(source, ...flags)).toMatchObject({ aside: null, undo: null, warnings });
+  expect(await into(source, ...flags)).toMatchObject({ aside: null, undo: null, warnings: [] });
   expect((await state()).currentEpoch).toBe(1024);
   expect((await state()).acceptedEpoch).toBeGreaterThanOrEqual(before);
 });
@@ -185,8 +185,11 @@ test("owner, modes, membership and identity stay, and damaged former data is a w
     expect(statSync(each).uid, each).toBe(uid);
   }
   expect(readFileSync(join(home, "activeConfig"), "utf8")).toBe("version=7");
+  const origin = { cause: "restore", history: null, zxid: 0x100000003n, epoch: 1024 };
+  const key = expect.any(String) as string;
+  const branch = { isSettled: false, origin: { ...origin, key, replaces: ["h-1"] } };
   const kept = { ensembleId: "e-1", isIdSettled: true, isIncomplete: false };
-  expect(await peekVolume({ dataDir: server.data })).toEqual(kept);
+  expect(await peekVolume({ dataDir: server.data })).toEqual({ ...kept, branch });
 });
 
 test("the disk keys of the configuration encrypt the new data, and read the former", async () => {
@@ -273,21 +276,4 @@ test("after a kill at any step no server starts on a mix, and the next restore f
     expect(readdirSync(server.data).filter((name) => /^\.|-1$/u.test(name))).toEqual([]);
   }
   expect(refusedCount).toBeGreaterThan(15);
-});
-
-test("voters agree on the epoch, and rank by their moments, then by their counters", () => {
-  const zxidOf = (moment: bigint, raiseSum: number, servedEpoch: number, index: number | null) =>
-    memberZxid({ zxid: moment, raiseSum, servedEpoch, undoneAfter: 5 }, { index, voterCount: 3 });
-  const ascending = [
-    zxidOf(makeZxid(4, 9000), 50, 1027, 2),
-    zxidOf(makeZxid(5, 10), 0, 1027, null),
-    zxidOf(makeZxid(5, 10), 0, 1027, 0),
-    zxidOf(makeZxid(5, 10), 0, 1026, 2),
-    zxidOf(makeZxid(5, 10), 50, 1025, 1),
-    // This voter has never served from the restore that it undoes.
-    zxidOf(makeZxid(5, 11), 0, 5, 0),
-  ];
-  expect(new Set(ascending.map(zxidEpoch))).toEqual(new Set([2048]));
-  expect(ascending.slice(1).every((zxid, index) => zxid > ascending[index]!)).toBe(true);
-  expect(zxidEpoch(zxidOf(makeZxid(63, 0xffffffff), 2 ** 40 - 1, 31_000_001, 2))).toBe(31_000_008);
 });

@@ -61,7 +61,7 @@ test("a restored folder is private, and opens as it is until a server has served
   const home = join(out, "version-2");
   const all = [out, home, ...readdirSync(home).map((name) => join(home, name))];
   expect(all.map((each) => statSync(each).mode & 0o777)).toEqual([
-    0o700, 0o700, 0o600, 0o600, 0o600,
+    0o700, 0o700, 0o600, 0o600, 0o600, 0o600,
   ]);
   expect((await runRestore([out, `${out}-again`])).warnings).toEqual([]);
   writeFileSync(join(home, "currentEpoch"), String((await stateOf(out)).currentEpoch! + 1));

@@ -11,6 +11,7 @@ import type { Moment } from "../names/moment.ts";
 import type { WantedMoment } from "../names/wanted-moment.ts";
 import { readAsideNote } from "./aside-folders.ts";
 import { BoundedRecovery } from "./bounded-recovery.ts";
+import { lastTimeIn } from "./past-tree.ts";
 import { restoredBy } from "./restored-folder.ts";
 import { listServerFiles, type ServerFile, type ServerFiles } from "./server-files.ts";
 import { boundOfTime, type TimeBound } from "./server-time.ts";
@@ -270,13 +271,4 @@ function refuseLogged({ source, files, bound }: Search, zxid: bigint): void {
     `The logs of '${source}' continue after its snapshots, up to ${formatHex(zxid)}: ` +
       "leave out --snapshot-only, or choose a moment with --zxid",
   );
-}
-
-function lastTimeIn(tree: DataTree): number {
-  let lastMs = 0;
-  for (const { path, mtimeMs } of tree.encodableNodes()) {
-    // Each server writes its configuration there by itself.
-    if (!path.startsWith("/zookeeper/")) lastMs = Math.max(lastMs, mtimeMs);
-  }
-  return lastMs;
 }

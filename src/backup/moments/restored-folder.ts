@@ -21,8 +21,6 @@ export interface RestoredNote {
   /** The epochs that were known before the restore. */
   readonly servedEpoch: number;
   readonly acceptedEpoch: number;
-  /** By how much it raised all counters together, without margins. */
-  readonly raiseSum: number;
   /** What the user asked for. */
   readonly request: string;
   /** The moment, as `momentKey` gives it. */
@@ -41,9 +39,7 @@ export async function readRestoredNote(home: Folder): Promise<RestoredNote | nul
   if (text === null) return null;
   try {
     const note = JSON.parse(text) as RestoredNote | null;
-    const isWhole = [note?.servedEpoch, note?.acceptedEpoch, note?.raiseSum].every(
-      Number.isInteger,
-    );
+    const isWhole = [note?.servedEpoch, note?.acceptedEpoch].every(Number.isInteger);
     return isWhole && note?.epoch === (await readEpochs(home)).currentEpoch ? note : null;
   } catch (error) {
     if (error instanceof SyntaxError || isDamage(error)) return null;

@@ -4,20 +4,28 @@
  */
 import { readdir } from "node:fs/promises";
 import path from "node:path";
-import { StorageError, readEpochs, readSnapshotFile, type DiskKeys } from "../../storage/index.ts";
+import { StorageError, peekVolume, readEpochs, readSnapshotFile } from "../../storage/index.ts";
+import type { DiskKeys } from "../../storage/index.ts";
 import { FileError } from "../../system/files/index.ts";
 import type { DataTree } from "../../tree/index.ts";
-import { WireError, zxidEpoch, type SnapshotSink } from "../../wire/index.ts";
+import { WireError, zxidEpoch, type SnapshotSink, type VolumeRecord } from "../../wire/index.ts";
 import { isAsideName } from "../moments/aside-folders.ts";
 import { readRestoredNote } from "../moments/restored-folder.ts";
 import { isServerFolder, listServerFiles, walkLogs } from "../moments/server-files.ts";
 import type { ServerFile, ServerFiles } from "../moments/server-files.ts";
+import type { KnownEpochs } from "./begin-branch.ts";
 import { noteCounters } from "./settle-tree.ts";
 
-export class FormerData {
-  /** The highest epoch that a server may have served clients in. */
+/** Returns null also for a damaged record. The server then gets the identity from its leader. */
+export function readVolumeOf(dataDir: string): Promise<VolumeRecord | null> {
+  return peekVolume({ dataDir }).catch((error: unknown) => {
+    if (error instanceof StorageError && error.code === "corrupt-volume") return null;
+    throw error;
+  });
+}
+
+export class FormerData implements KnownEpochs {
   servedEpoch = 0;
-  /** The highest epoch that a server has promised to follow; at least `servedEpoch`. */
   acceptedEpoch = 0;
   hasLogs = false;
   readonly warnings: string[] = [];
@@ -30,12 +38,16 @@ export class FormerData {
     this.#counters = counters;
   }
 
-  /** Reads a `dataDir` or a `dataLogDir`, and what earlier restores have set aside in it. */
-  async readFolder(folder: string, keys: DiskKeys): Promise<void> {
+  /**
+   * Reads a `dataDir` or a `dataLogDir`, and what earlier restores have set aside in it.
+   *
+   * @param isAsideOnly whether to leave out the data in use.
+   */
+  async readFolder(folder: string, keys: DiskKeys, isAsideOnly = false): Promise<void> {
     const names = await readdir(folder).catch((error: unknown) => {
       throw FileError.from(error, "read", folder);
     });
-    for (const name of [".", ...names.filter(isAsideName)]) {
+    for (const name of [...(isAsideOnly ? [] : ["."]), ...names.filter(isAsideName)]) {
       const each = path.join(folder, name);
       await this.#tolerate(async () => {
         if (await isServerFolder(each))

@@ -9,20 +9,20 @@ import { visitNodes } from "../archive/read-base.ts";
 import { readTransactions } from "../archive/read-history.ts";
 import { chainFrom, findKnownEnd, usableBases } from "../archive/restorable-moments.ts";
 import { StampReader, shareStamps, type Stamps } from "../archive/stamps.ts";
+import { findOrigin } from "../archiver/prove-history.ts";
 import { rebuildMoment } from "../moments/read-moment.ts";
 import { describeDamage } from "../moments/refuse-moment.ts";
 import type { Moment } from "../names/moment.ts";
 import type { WantedMoment } from "../names/wanted-moment.ts";
 import type { ArchiveStore } from "../stores/store.ts";
+import type { BranchSource } from "./begin-branch.ts";
 import { noteCounters } from "./settle-tree.ts";
 
 /** All that a restore needs from its source. */
-export interface RestoreInput extends Moment {
-  readonly tree: DataTree;
-  /** The highest counters of sequential nodes after the moment, by path. */
+export interface RestoreInput extends Moment, BranchSource {
   readonly counters: Map<string, number>;
-  /** The highest epoch that the source knows. */
-  readonly lastEpoch: number;
+  /** The `ensemble.id` of the source, or the name in its place; null if the source does not tell. */
+  readonly ensembleId: string | null;
   /** What the user must know although the moment was read: one sentence each. */
   readonly warnings: readonly string[];
 }
@@ -62,7 +62,14 @@ export async function readForRestore(
       warnings.push(`Cannot read the history '${name}', ${DOUBT}: ${toError(error).message}`);
     }
   }
-  return { ...counted, zxid, timeMs, lastEpoch, warnings: [...new Set(warnings)] };
+  const { historyId } = await findOrigin(store, reader.archive);
+  return {
+    ...{ ...counted, zxid, timeMs, historyId, isUndo: false },
+    ensembleId: historyId === null ? null : familyOf(ensemble),
+    servedEpoch: lastEpoch,
+    acceptedEpoch: lastEpoch,
+    warnings: [...new Set(warnings)],
+  };
 }
 
 /** Notes the counters that a history has reached after `zxid`. Returns warnings. */

@@ -11,6 +11,11 @@ const CLOCK_LAG_MAX = 3600;
 /** Without a clock, this is the room for elections that the source does not know. */
 const EPOCHS_SKIPPED = 1000;
 
+/** Epochs from here on came from the clock, and must not run far ahead of it. */
+const CLOCK_EPOCH_MIN = 2 ** 20;
+const STEP = 1024;
+const CLOCK_STEP = 8;
+
 export interface ChosenEpoch {
   readonly epoch: number;
   readonly warnings: readonly string[];
@@ -34,8 +39,18 @@ export function epochByClock(known: number, nowMs: number): ChosenEpoch {
   return { epoch, warnings: [warning] };
 }
 
+/**
+ * Returns the next round epoch. A voter that has missed some elections comes to the same one.
+ *
+ * @throws BackupError `refused` when no epoch is left.
+ */
+export function stepAbove(epoch: number): number {
+  const step = epoch < CLOCK_EPOCH_MIN ? STEP : CLOCK_STEP;
+  return checkedEpoch((Math.floor(epoch / step) + 1) * step);
+}
+
 /** @throws BackupError `refused` when no leader could follow this epoch with a higher one. */
-export function checkedEpoch(epoch: number): number {
+function checkedEpoch(epoch: number): number {
   if (epoch <= RESTORED_EPOCH_MAX) return epoch;
   throw new BackupError(
     "refused",

@@ -2,20 +2,21 @@
 import { zxidEpoch } from "../../wire/index.ts";
 import { readAsideNote } from "../moments/aside-folders.ts";
 import { readServerMoment, type ServerMoment } from "../moments/read-server-moment.ts";
-import { FormerData } from "./former-data.ts";
-import type { SourceInput } from "./restore.ts";
+import { FormerData, readVolumeOf } from "./former-data.ts";
+import type { RestoreInput } from "./read-for-restore.ts";
 
 /** @throws BackupError, FileError or StorageError */
-export async function readServerForRestore(moment: ServerMoment): Promise<SourceInput> {
+export async function readServerForRestore(moment: ServerMoment): Promise<RestoreInput> {
   const { tree, zxid, timeMs, later: files, warnings } = await readServerMoment(moment);
   const counters = new Map<string, number>();
   const later = new FormerData(tree, counters);
   await later.read(files, zxid);
+  const { historyId = null, ensembleId = null } = (await readVolumeOf(moment.source)) ?? {};
   return {
-    ...{ tree, zxid, timeMs, counters },
-    lastEpoch: Math.max(later.acceptedEpoch, zxidEpoch(zxid)),
+    ...{ tree, zxid, timeMs, counters, historyId, ensembleId },
+    acceptedEpoch: Math.max(later.acceptedEpoch, zxidEpoch(zxid)),
     servedEpoch: Math.max(later.servedEpoch, zxidEpoch(zxid)),
-    isUndo: readAsideNote(moment.source) !== null,
+    isUndo: moment.target.kind === "latest" && readAsideNote(moment.source) !== null,
     warnings: [...warnings, ...later.warnings],
   };
 }

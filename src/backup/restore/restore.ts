@@ -1,26 +1,17 @@
-/** Restores a moment of an archive, or of a server's files, into the folder of a new server. */
+/** Restores a moment of an archive, or of a server's files. `restore-into.ts` builds on this. */
 import type { Clock, Logger } from "../../base/index.ts";
 import { VERSION_FOLDER, noKeys, type DiskKeys } from "../../storage/index.ts";
 import { zxidEpoch } from "../../wire/index.ts";
 import { BackupError } from "../backup-error.ts";
 import { isServerFolder } from "../moments/server-files.ts";
-import { FormerData } from "./former-data.ts";
+import { beginBranch, type BranchStart, type BranchTarget } from "./begin-branch.ts";
+import { FormerData, readVolumeOf } from "./former-data.ts";
 import type { RestoreInput } from "./read-for-restore.ts";
-import { epochByClock } from "./restore-epoch.ts";
-import { settleTree } from "./settle-tree.ts";
 import { checkDestination, writeFolder } from "./write-folder.ts";
-
-/** What a source gives. A server's files know more than an archive. */
-export interface SourceInput extends RestoreInput {
-  /** The highest epoch in which clients were served. @default lastEpoch */
-  readonly servedEpoch?: number;
-  /** Whether the source is what an earlier restore has set aside. @default false */
-  readonly isUndo?: boolean;
-}
 
 export interface CommonOptions {
   /** Reads the source. It is called only when the destination is known to be usable. */
-  readonly read: () => Promise<SourceInput>;
+  readonly read: () => Promise<RestoreInput>;
   /** Each `dataDir` and `dataLogDir` with data that clients have seen. @default none */
   readonly replaces?: readonly string[];
   /** The keys of the new server, and of the replaced data. @default none */
@@ -46,38 +37,54 @@ export interface Restored {
   readonly warnings: readonly string[];
 }
 
-/** @throws BackupError, FileError or StorageError; the folder is then unchanged. */
-export async function restore(options: RestoreOptions): Promise<Restored> {
-  const { dataDir, lastZxid = 0n, clock } = options;
-  await checkDestination(dataDir);
-  const { input, former, restored } = await readSources(options, []);
-  const nowMs = clock.wallMs();
-  const known = Math.max(input.lastEpoch, former.acceptedEpoch, zxidEpoch(lastZxid));
-  const { epoch, warnings } = epochByClock(known, nowMs);
-  settleTree(input.tree, epoch, input.counters, nowMs);
-  await writeFolder(input.tree, dataDir, options);
-  return { ...restored, warnings: [...restored.warnings, ...warnings] };
+/** Where the data goes. */
+export interface Destination extends Pick<BranchTarget, "role" | "hasData" | "volume"> {
+  /** The folders with the server's former data. */
+  readonly folders: readonly string[];
+  /** Whether only what was set aside in them counts. @default false */
+  readonly isAsideOnly?: boolean;
+  /** An epoch that was served, although no data shows it. @default 0 */
+  readonly servedEpoch?: number;
 }
 
-/**
- * Reads the source, and raises its counters by what the replaced data knows.
- *
- * @param own the folders of the server that is restored.
- */
-export async function readSources(
-  { read, replaces = [], keys = noKeys, signal }: CommonOptions,
-  own: readonly string[],
-): Promise<{ input: SourceInput; former: FormerData; restored: Restored }> {
+/** @throws BackupError, FileError or StorageError; the folder is then unchanged. */
+export async function restore(options: RestoreOptions): Promise<Restored> {
+  const { dataDir, lastZxid = 0n } = options;
+  await checkDestination(dataDir);
+  const input = await readSource(options);
+  const { start, restored } = await prepareRestore(input, options, {
+    ...{ role: "unknown", hasData: false, volume: null, folders: [] },
+    servedEpoch: zxidEpoch(lastZxid),
+  });
+  await writeFolder(input.tree, dataDir, { ...options, start });
+  return restored;
+}
+
+export async function readSource({
+  read,
+  replaces = [],
+  signal,
+}: CommonOptions): Promise<RestoreInput> {
   for (const folder of replaces) {
     if (await isServerFolder(folder)) continue;
     const expected = `expected the folder with ${VERSION_FOLDER}`;
     throw new BackupError("usage", `'${folder}' has no data that could be replaced: ${expected}`);
   }
-  const input = await unlessStopped(read, signal);
-  const { tree, counters, zxid, timeMs } = input;
-  const former = new FormerData(tree, counters);
-  for (const folder of new Set([...own, ...replaces])) {
-    await unlessStopped(() => former.readFolder(folder, keys), signal);
+  return unlessStopped(read, signal);
+}
+
+/** Reads the data that is replaced, and settles the tree. It writes nothing. */
+export async function prepareRestore(
+  input: RestoreInput,
+  { replaces = [], keys = noKeys, clock, signal }: Omit<CommonOptions, "read">,
+  destination: Destination,
+): Promise<{ readonly start: BranchStart; readonly restored: Restored }> {
+  const { folders, isAsideOnly = false } = destination;
+  const restored = describeInput(input);
+  const former = new FormerData(input.tree, input.counters);
+  for (const folder of new Set([...folders, ...replaces])) {
+    const read = () => former.readFolder(folder, keys, isAsideOnly && folders.includes(folder));
+    await unlessStopped(read, signal);
   }
   const warnings = [...new Set([...input.warnings, ...former.warnings])];
   if (replaces.length > 0 && !former.hasLogs) {
@@ -86,7 +93,16 @@ export async function readSources(
         "if the server has a dataLogDir, name it with another --replaces",
     );
   }
-  return { input, former, restored: { zxid, timeMs, nodeCount: tree.nodeCount - 1, warnings } };
+  const replaced = (await Promise.all(replaces.map(readVolumeOf))).filter((each) => each !== null);
+  const servedEpoch = Math.max(former.servedEpoch, destination.servedEpoch ?? 0);
+  const acceptedEpoch = Math.max(former.acceptedEpoch, servedEpoch);
+  const target = { ...destination, servedEpoch, acceptedEpoch, replaced };
+  const start = beginBranch(input, target, clock.wallMs());
+  return { start, restored: { ...restored, warnings: [...warnings, ...start.warnings] } };
+}
+
+export function describeInput({ tree, zxid, timeMs, warnings }: RestoreInput): Restored {
+  return { zxid, timeMs, nodeCount: tree.nodeCount - 1, warnings };
 }
 
 /** Waits for work that only reads, but not beyond a stop. */

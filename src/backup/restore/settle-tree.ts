@@ -4,81 +4,71 @@
  *   it a cache or a lock that the servers do not know.
  * - It begins a new epoch, so that clients accept servers that have less than they saw.
  * - It raises the counters of sequential nodes above all numbers that were ever given out.
- * - It leaves a mark: `/zookeeper` gets a new `mzxid` and `mtime`, which no client's write gives it
- *   in practice. Whoever reads a later snapshot sees by them which restore the history began with.
+ * - It removes the members of the source.
+ * - It leaves a mark: `/zookeeper` gets a new `mzxid`, which no client's write gives it in
+ *   practice. Whoever reads a later snapshot sees by it which restore the history began with.
  */
 import { CHILD_COUNTER_MAX, type DataTree } from "../../tree/index.ts";
 import {
   parentPath,
   decodeTxn,
   effectiveParts,
-  makeZxid,
   openAcl,
   OpCode,
   type Txn,
 } from "../../wire/index.ts";
+import { forgetMembers, lastTimeIn } from "../moments/past-tree.ts";
 import { MARK_PATH } from "../moments/restored-folder.ts";
 
 /** Name of the nodes that exist only to raise a counter. */
 const COUNTER_NAME = ".ensemble-restore";
 
-/**
- * @param epoch above all epochs that a client may have seen.
- * @param counters the highest counters after the moment of the tree, by path.
- * @param nowMs the time of the restore.
- */
-export function settleTree(
-  tree: DataTree,
-  epoch: number,
-  counters: ReadonlyMap<string, number>,
-  nowMs: number,
-): void {
-  settleTreeAt(tree, makeZxid(epoch, 1), counters, nowMs);
+/** A counter of sequential nodes that is above the tree's. */
+export interface Raise {
+  readonly path: string;
+  readonly counter: number;
+  readonly by: number;
 }
 
-/** Does the same, with `zxid` for all changes. */
-export function settleTreeAt(
-  tree: DataTree,
-  zxid: bigint,
-  counters: ReadonlyMap<string, number>,
-  nowMs: number,
-): void {
+/** @param zxid for all changes. The result depends on nothing but the arguments. */
+export function settleTree(tree: DataTree, zxid: bigint, raises: readonly Raise[]): void {
+  // Sources may differ in the time that they know for one moment, but not in its tree.
+  const timeMs = lastTimeIn(tree);
   const apply = (clientId: bigint, txn: Txn): void => {
-    tree.apply({ clientId, cxid: 0, zxid, timeMs: nowMs, type: txn.type }, txn);
+    tree.apply({ clientId, cxid: 0, zxid, timeMs, type: txn.type }, txn);
   };
   const sessions = new Set([...tree.globalSessions.keys(), ...tree.ephemeralOwners()]);
   for (const id of sessions) {
     apply(id, { type: OpCode.closeSession, paths: tree.ephemeralsOf(id) });
   }
-  for (const [path, parentCVersion] of counters) {
-    if (raiseOf(tree, path, parentCVersion) === 0) continue;
+  for (const { path, counter: parentCVersion } of raises) {
     const child = `${path === "/" ? "" : path}/${COUNTER_NAME}`;
     const node = { path: child, data: null, acl: openAcl, ephemeral: false, parentCVersion };
     apply(0n, { type: OpCode.create, ...node });
     apply(0n, { type: OpCode.delete, path: child });
   }
+  forgetMembers(tree);
   const { data = null, version = 0 } = tree.getNode(MARK_PATH) ?? {};
   // A copy, because the node's data is a view of memory that the change may reuse.
   apply(0n, { type: OpCode.setData, path: MARK_PATH, data: data && Buffer.from(data), version });
 }
 
-/** Returns by how much `settleTree` would raise all counters together. */
-export function raiseSumOf(tree: DataTree, counters: ReadonlyMap<string, number>): number {
-  let sum = 0;
-  for (const [path, counter] of counters) sum += raiseOf(tree, path, counter);
-  return sum;
-}
-
-/** Adds `margin` to each counter that `settleTree` would raise, unless it is near its end. */
-export function addMargin(tree: DataTree, counters: Map<string, number>, margin: number): void {
+/** Returns those of the counters that are above the tree's, in order of path. */
+export function findRaises(tree: DataTree, counters: ReadonlyMap<string, number>): Raise[] {
+  const raises: Raise[] = [];
   for (const [path, counter] of counters) {
-    const hasRoom = counter + 2 * margin < CHILD_COUNTER_MAX;
-    if (hasRoom && raiseOf(tree, path, counter) > 0) counters.set(path, counter + margin);
+    const by = counter - (tree.getNode(path)?.cversion ?? counter);
+    if (by > 0) raises.push({ path, counter, by });
   }
+  return raises.sort((left, right) => (left.path < right.path ? -1 : 1));
 }
 
-function raiseOf(tree: DataTree, path: string, counter: number): number {
-  return Math.max(0, counter - (tree.getNode(path)?.cversion ?? counter));
+/** Adds `margin` to each counter, unless it is near its end. */
+export function withMargin(raises: readonly Raise[], margin: number): Raise[] {
+  return raises.map(({ path, counter, by }) => {
+    const added = counter + 2 * margin < CHILD_COUNTER_MAX ? margin : 0;
+    return { path, counter: counter + added, by: by + added };
+  });
 }
 
 /** Notes the counters that a later transaction has given out. */

@@ -14,8 +14,9 @@ import {
   createFolder,
 } from "../../system/files/index.ts";
 import { DIGEST_VERSION, TreeRecovery, type DataTree } from "../../tree/index.ts";
-import { encodeSnapshotBody, zxidEpoch } from "../../wire/index.ts";
+import { encodeSnapshotBody } from "../../wire/index.ts";
 import { BackupError } from "../backup-error.ts";
+import type { BranchStart } from "./begin-branch.ts";
 
 /** The beginning of the name of a folder in which data is being written. */
 export const DRAFT_PREFIX = ".restoring-";
@@ -24,8 +25,9 @@ export interface WriteOptions {
   readonly logger: Logger;
   readonly keys?: DiskKeys;
   readonly signal?: AbortSignal;
-  /** Writes the server's other files. */
-  readonly addFiles?: (storage: Storage) => Promise<void>;
+  readonly start: BranchStart;
+  /** The membership that the server keeps. @default none */
+  readonly activeConfig?: string | null;
 }
 
 /** @throws BackupError `not-empty` when `dataDir` has data; FileError when it cannot get any. */
@@ -91,7 +93,7 @@ export async function createPrivateFolder(given: string): Promise<() => Promise<
 export async function writeDraft(
   tree: DataTree,
   draft: string,
-  { logger, keys = noKeys, signal, addFiles }: WriteOptions,
+  { logger, keys = noKeys, signal, start, activeConfig = null }: WriteOptions,
 ): Promise<string> {
   const storage = await Storage.open({
     dataDir: draft,
@@ -110,9 +112,10 @@ export async function writeDraft(
       lastProcessedZxid: zxid,
       digest: () => ({ zxid, version: DIGEST_VERSION, digest: tree.digest }),
     });
-    await storage.saveAcceptedEpoch(zxidEpoch(zxid));
-    await storage.saveCurrentEpoch(zxidEpoch(zxid));
-    await addFiles?.(storage);
+    await storage.saveAcceptedEpoch(start.acceptedEpoch);
+    await storage.saveCurrentEpoch(start.currentEpoch);
+    await storage.saveVolume(start.volume);
+    if (activeConfig !== null) await storage.saveActiveConfig(activeConfig);
   } finally {
     await storage.close();
   }

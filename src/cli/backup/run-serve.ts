@@ -1,5 +1,5 @@
 /** `ensemble backup serve`: a moment of the past as a server that clients can read. */
-import { readMoment } from "../../backup/index.ts";
+import { forgetMembers, readMoment } from "../../backup/index.ts";
 import { EnsembleError } from "../../base/index.ts";
 import { readLaunch, loadFile, type ServerConfig } from "../../config/index.ts";
 import { readPort } from "../shared/option-values.ts";
@@ -40,6 +40,7 @@ export async function runServe(
   const ensemble = await chooseEnsemble(store, flags.ensemble, output);
   const { tree, zxid, timeMs, warnings } = await readMoment(store, ensemble, target);
   for (const warning of warnings) output.remark(`warning: ${warning}`);
+  forgetMembers(tree);
   const { TreeServer } = await import("../../server/index.ts");
   const server = await TreeServer.start({
     tree,

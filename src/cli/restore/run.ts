@@ -8,7 +8,7 @@ import {
   restore,
   restoreInto,
 } from "../../backup/index.ts";
-import type { Restored, Seat, SourceInput, WantedMoment } from "../../backup/index.ts";
+import type { BranchTarget, Restored, RestoreInput, WantedMoment } from "../../backup/index.ts";
 import { EnsembleError } from "../../base/index.ts";
 import { readLaunch, loadAsItsServer, type ServerConfig } from "../../config/index.ts";
 import { readKeyFile, readServerKeys, type DiskKeys } from "../../storage/index.ts";
@@ -66,7 +66,7 @@ export async function runRestore(
 
 async function runForFolder(run: Run, dataDir: string): Promise<void> {
   const keys = readKeyFile(run.flags.keyFile);
-  const read = (): Promise<SourceInput> => readSource(run, keys, run.flags.dataLogDir);
+  const read = (): Promise<RestoreInput> => readSource(run, keys, run.flags.dataLogDir);
   const done = await restore({ ...commonOptions(run), read, keys, dataDir });
   report(run, done, { dataDir }, [
     `Copy '${dataDir}/version-2' to every voter before you start the first one`,
@@ -79,17 +79,17 @@ async function runInto(run: Run, file: string): Promise<void> {
   const [dataDir, dataLogDir] = [path.resolve(config.dataDir), path.resolve(config.dataLogDir)];
   const keys = readServerKeys(config.diskEncryption);
   const sourceKeys = flags.keyFile === undefined ? keys : readKeyFile(flags.keyFile);
-  const seat = seatOf(config);
+  const role = roleOf(config);
   const ports = new PortHold();
   const done = await restoreInto({
     ...commonOptions(run),
-    ...{ dataDir, dataLogDir, keys, seat },
+    ...{ dataDir, dataLogDir, keys, role },
     request: formatJsonLine({ source: archive, ...run.target }),
     read: async (replaced) => {
       if (replaced === null || placeIn(config, archive) !== "") {
         const logs = flags.dataLogDir ?? ownLogsOf(archive, config);
         const input = await readSource(run, sourceKeys, logs);
-        run.isUndo = input.isUndo === true;
+        run.isUndo = input.isUndo;
         return input;
       }
       // The first run has moved the source.
@@ -104,7 +104,7 @@ async function runInto(run: Run, file: string): Promise<void> {
   const { aside } = done;
   const undo =
     aside === null ? null : `ensemble restore ${shellWord(aside)} --into ${shellWord(file)}`;
-  const isAlone = seat === null || config.servers.size === 1;
+  const isAlone = role === "standalone" || config.servers.size === 1;
   report(run, done, { dataDir, dataLogDir, aside, undo }, [
     aside === null ? `'${dataDir}' had no data before` : `The former data is in '${aside}'`,
     ...(isAlone ? [] : adviseOtherVoters(run, file, done.zxid)),
@@ -133,7 +133,7 @@ function commonOptions({ flags, deps, output, signal }: Run) {
   return { replaces, logger: printingLogger(output), clock: deps.clock, signal };
 }
 
-async function readSource(run: Run, keys: DiskKeys, logSource?: string): Promise<SourceInput> {
+async function readSource(run: Run, keys: DiskKeys, logSource?: string): Promise<RestoreInput> {
   const { archive, flags, output, target } = run;
   const { snapshotOnly: isSnapshotOnly } = flags;
   if (await isServerFolder(archive)) {
@@ -160,12 +160,11 @@ function placeIn({ dataDir }: ServerConfig, source: string): string | null {
   return place.startsWith("..") ? null : place;
 }
 
-function seatOf({ replicated, servers, myId }: ServerConfig): Seat | null {
-  if (!replicated) return null;
+function roleOf({ replicated, servers, myId }: ServerConfig): BranchTarget["role"] {
+  if (!replicated) return "standalone";
   const voters = [...servers.values()].filter(({ role }) => role === "participant");
-  const isVoter = voters.some(({ sid }) => sid === myId);
-  const index = isVoter ? voters.filter(({ sid }) => sid < (myId ?? 0n)).length : null;
-  return { index, voterCount: voters.length };
+  if (!voters.some(({ sid }) => sid === myId)) return "observer";
+  return voters.length === 1 ? "sole-voter" : "voter";
 }
 
 function report(run: Run, done: Restored, places: object, advice: readonly string[]): void {

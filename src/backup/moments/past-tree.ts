@@ -1,0 +1,17 @@
+/** What all uses of a tree of the past have in common. */
+import type { DataTree } from "../../tree/index.ts";
+
+/** Empties `/zookeeper/config`. Clients and servers would follow it from a copy to its source. */
+export function forgetMembers(tree: DataTree): void {
+  tree.setConfig(Buffer.alloc(0), { zxid: 0n, timeMs: 0 });
+}
+
+/** Returns the time of the last change to a node's data. */
+export function lastTimeIn(tree: DataTree): number {
+  let lastMs = 0;
+  for (const { path, mtimeMs } of tree.encodableNodes()) {
+    // Each server writes its configuration there by itself.
+    if (!path.startsWith("/zookeeper/")) lastMs = Math.max(lastMs, mtimeMs);
+  }
+  return lastMs;
+}
