@@ -101,7 +101,7 @@ function readGauges(parts: ServerParts): ServerGauges {
     isDiskFull: replica.diskCondition.isFull,
     isDiskStalled: replica.diskCondition.syncingForMs >= config.diskStallLimitMs,
     logPendingBytes: storage.pendingBytes,
-    isQuarantined: storage.isQuarantined,
+    isQuarantined: storage.isDamaged,
     filesByKey: storage.filesByKey,
     safetyCodes: findings.map(({ code }) => code),
     quarantineCount: storage.quarantineCount,

@@ -32,9 +32,17 @@ export {
 export { LogHistory } from "./log/log-history.ts";
 export { inspectLogFile, repairLogFile } from "./log/log-inspection.ts";
 export type { InspectedRecord, LogInspection } from "./log/log-inspection.ts";
+export { giveUpHistory } from "./recovery/give-up.ts";
 export { isDamage } from "./recovery/quarantine.ts";
 export type { RecoveryTarget } from "./recovery/recovery.ts";
-export { setFoldersAside } from "./recovery/set-aside.ts";
+export {
+  ASIDE_DRAFT_NAME,
+  ASIDE_NOTE_NAME,
+  homeOf,
+  moveAside,
+  moveFiles,
+  setFoldersAside,
+} from "./recovery/set-aside.ts";
 export { verifyFolders } from "./recovery/verify-folders.ts";
 export { SnapshotFileDecoder, SnapshotFileEncoder } from "./snapshots/snapshot-format.ts";
 export type { SnapshotDigest, SnapshotTrailer } from "./snapshots/snapshot-format.ts";

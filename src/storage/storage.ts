@@ -105,11 +105,16 @@ export class Storage {
   }
 
   /**
-   * Whether a damaged history was moved aside and no leader has replaced it yet. Such a server must
+   * Whether the history was moved aside and no leader has replaced it yet. Such a server must
    * not vote, because it has lost transactions that it acknowledged.
    */
   get isQuarantined(): boolean {
     return this.#quarantine.isMarked;
+  }
+
+  /** Whether `isQuarantined` is due to damage, and not to a history that was given up. */
+  get isDamaged(): boolean {
+    return this.#quarantine.isDamaged;
   }
 
   /** Number of damaged histories that were moved aside and still exist; 0 before `recover`. */
@@ -147,7 +152,7 @@ export class Storage {
   /**
    * Moves the whole history aside because of `damage`. It must not overlap with `append`. The next
    * `recover` finds no history. `isQuarantined` stays true, even after restarts, until a current
-   * epoch is saved.
+   * epoch is saved. With `isGivenUp` the folder is `given-up-<n>`, and nothing counts as damaged.
    */
   quarantine(damage: Damage): Promise<void> {
     this.#generation += 1;

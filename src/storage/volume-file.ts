@@ -11,7 +11,7 @@ import { StorageError } from "./storage-error.ts";
 export const VOLUME_NAME = "volume.json";
 
 /** Larger than any record. */
-const RECORD_BYTES_MAX = 64 * 1024;
+export const VOLUME_BYTES_MAX = 64 * 1024;
 
 export function saveVolumeRecord(folder: Folder, record: VolumeRecord): Promise<void> {
   return folder.replaceText(VOLUME_NAME, formatVolumeRecord(record));
@@ -22,7 +22,7 @@ export function saveVolumeRecord(folder: Folder, record: VolumeRecord): Promise<
  * @throws StorageError `corrupt-volume` when the record cannot be decoded.
  */
 export async function readVolumeRecord(folder: Folder): Promise<VolumeRecord | null> {
-  const text = await folder.readText(VOLUME_NAME, RECORD_BYTES_MAX);
+  const text = await folder.readText(VOLUME_NAME, VOLUME_BYTES_MAX);
   if (text === null) return null;
   try {
     return parseVolumeRecord(text);

@@ -3,7 +3,8 @@ import { readFileSync, readdirSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { describe, expect, test } from "vitest";
 import { nullLogger, seededRandom } from "../../src/base/index.ts";
-import { Storage, isDamage, type StorageError } from "../../src/storage/index.ts";
+import { Storage, giveUpHistory, isDamage, type StorageError } from "../../src/storage/index.ts";
+import { plainVolume } from "../../src/wire/index.ts";
 import { MemoryFiles } from "../support/memory-files.ts";
 import { PowerCutDisk, survivals } from "../support/power-cut-disk.ts";
 import { RecordingFiles } from "../support/recording-files.ts";
@@ -61,7 +62,7 @@ describe("quarantine()", () => {
     const storage = await openStorage(folder);
     expect(await recoverOrQuarantine(storage)).toMatchObject({ code: "corrupt-log", file });
     expect(storage).toMatchObject({ isQuarantined: true, quarantineCount: 1, lastZxid: 0n });
-    const names = ["currentEpoch", "log.1", "snapshot.0"];
+    const names = ["currentEpoch", "log.1", "set-aside.json", "snapshot.0"];
     expect(namesIn(folder, "version-2", "quarantine-1")).toEqual(names);
     expect(readFileSync(path.join(folder, "version-2/quarantine-1/log.1"))).toEqual(before);
     expect(readFileSync(path.join(folder, "version-2/acceptedEpoch"), "utf8")).toBe("4");
@@ -129,5 +130,47 @@ describe("quarantine()", () => {
         expect(again.lastZxid).toBe(0n);
       }
     }
+  });
+});
+
+describe("a history that is given up", () => {
+  const volume = { ...plainVolume, ensembleId: "e1", historyId: "h1" };
+  const names = ["currentEpoch", "log.1", "set-aside.json", "snapshot.0", "volume.json"];
+
+  async function healthy(): Promise<{ folder: string; storage: Storage }> {
+    const folder = temporaryFolder();
+    const storage = await freshStorage(folder);
+    await storage.saveVolume(volume);
+    await appendAll(storage, range(1n, 9n));
+    return { folder, storage };
+  }
+
+  async function expectGivenUp(folder: string): Promise<Storage> {
+    const storage = await openStorage(folder);
+    expect(await storage.recover(new RememberingTarget(), 0)).toMatchObject({ lastZxid: 0n });
+    expect(storage).toMatchObject({ isQuarantined: true, isDamaged: false, quarantineCount: 0 });
+    expect(namesIn(folder, "version-2", "given-up-1")).toEqual(names);
+    const copy = readFileSync(path.join(folder, "version-2/given-up-1/volume.json"), "utf8");
+    expect(JSON.parse(copy)).toMatchObject(volume);
+    return storage;
+  }
+
+  test("by a running server does not count as damaged", async () => {
+    const { folder, storage } = await healthy();
+    await storage.quarantine({ message: "Another branch", isGivenUp: true });
+    expect(storage).toMatchObject({ isQuarantined: true, isDamaged: false, quarantineCount: 0 });
+    await storage.close();
+    await expectGivenUp(folder);
+  });
+
+  test("for a stopped server leaves its disk incomplete", async () => {
+    const { folder, storage } = await healthy();
+    const giveUp = () => giveUpHistory(optionsFor(folder), "Asked to");
+    await expect(giveUp()).rejects.toMatchObject({ code: "locked" });
+    await storage.close();
+    expect(await giveUp()).toBe(path.join(folder, "version-2", "given-up-1"));
+    expect(await giveUp()).toBeNull();
+    const left = await (await expectGivenUp(folder)).readVolume();
+    expect(left).toEqual({ ...plainVolume, ensembleId: "e1", isIncomplete: true });
   });
 });

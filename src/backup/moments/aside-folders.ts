@@ -4,12 +4,10 @@
  */
 import { existsSync } from "node:fs";
 import path from "node:path";
+import { ASIDE_NOTE_NAME } from "../../storage/index.ts";
 import { readTextIfExists } from "../../system/files/index.ts";
-import { formatHex } from "../../wire/index.ts";
 
 const PREFIX = "before-restore-";
-
-export const ASIDE_NOTE_NAME = "set-aside.json";
 
 export interface AsideNote {
   /** The folder of the same name in the `dataLogDir`. */
@@ -29,12 +27,6 @@ export function freeAsideName(folders: readonly string[], nowMs: number): string
     const candidate = count === 1 ? name : `${name}-${count}`;
     if (!folders.some((folder) => existsSync(path.join(folder, candidate)))) return candidate;
   }
-}
-
-/** @param aside the folder that gets the note. */
-export function formatAsideNote(aside: string, { logDir, lastLogZxid }: AsideNote): string {
-  const lastLog = lastLogZxid === null ? null : formatHex(lastLogZxid);
-  return `${JSON.stringify({ logDir: logDir === aside ? "." : logDir, lastLog })}\n`;
 }
 
 /** Returns the note in a folder; null if it has none that can be decoded. @throws FileError */

@@ -1,11 +1,10 @@
 /** Lists the files of a server, ours or ZooKeeper's, and reads its logs past damage. */
 import { stat } from "node:fs/promises";
-import path from "node:path";
 import { errnoOf } from "../../base/index.ts";
 import {
   Folder,
   StorageError,
-  VERSION_FOLDER,
+  homeOf,
   inspectLogFile,
   nodeFiles,
   parseLogNames,
@@ -51,7 +50,7 @@ export interface LogsEnd {
 /** Returns whether a folder has the files of a server. */
 export async function isServerFolder(folder: string): Promise<boolean> {
   try {
-    return (await stat(path.join(folder, VERSION_FOLDER))).isDirectory();
+    return (await stat(await homeOf(folder))).isDirectory();
   } catch (error) {
     if (["ENOENT", "ENOTDIR"].includes(errnoOf(error) ?? "")) return false;
     throw FileError.from(error, "read", folder);
@@ -64,8 +63,8 @@ export async function listServerFiles(
   dataLogDir: string,
   keys: DiskKeys,
 ): Promise<ServerFiles> {
-  const home = new Folder(nodeFiles, path.resolve(dataDir, VERSION_FOLDER), keys);
-  const logHome = new Folder(nodeFiles, path.resolve(dataLogDir, VERSION_FOLDER), keys);
+  const home = new Folder(nodeFiles, await homeOf(dataDir), keys);
+  const logHome = new Folder(nodeFiles, await homeOf(dataLogDir), keys);
   const list = async (folder: Folder, parse: typeof parseLogNames): Promise<ServerFile[]> =>
     parse(await folder.names()).map(({ name, zxid }) => ({ file: folder.fileOf(name), zxid }));
   if (!(await nodeFiles.exists(logHome.path))) {

@@ -8,14 +8,19 @@
  *
  * While the guard is there, `switchBack` returns to the old files from any point.
  */
-import { lchown, mkdir, rm, rmdir, stat } from "node:fs/promises";
-import path from "node:path";
-import { errnoOf } from "../../base/index.ts";
-import { SWITCH_GUARD_NAME, VERSION_FOLDER, parseLogNames } from "../../storage/index.ts";
-import type { Folder } from "../../storage/index.ts";
-import { FileError } from "../../system/files/index.ts";
+import { mkdir, rm, rmdir, stat } from "node:fs/promises";
+import {
+  ASIDE_DRAFT_NAME,
+  ASIDE_NOTE_NAME,
+  SWITCH_GUARD_NAME,
+  VERSION_FOLDER,
+} from "../../storage/index.ts";
+import { moveAside, moveFiles, type Folder } from "../../storage/index.ts";
+import { giveOwnerOf } from "../../system/files/index.ts";
 import { BackupError } from "../backup-error.ts";
-import { ASIDE_NOTE_NAME, formatAsideNote, isAsideName } from "../moments/aside-folders.ts";
+import { isAsideName } from "../moments/aside-folders.ts";
+
+export { giveOwnerOf };
 
 /** A server's `dataDir` and `dataLogDir`; the same object if they are one folder. */
 export interface ServerFolders {
@@ -38,19 +43,21 @@ export async function switchFolders(
   aside: string,
 ): Promise<void> {
   const logHome = log.within(VERSION_FOLDER);
-  const lastLogZxid = parseLogNames(await logHome.names()).at(-1)?.zxid ?? null;
   await logHome.replaceText(GUARD_DRAFT_NAME, `${GUARD_TEXT}\n${aside}\n`);
   await logHome.rename(GUARD_DRAFT_NAME, SWITCH_GUARD_NAME);
   for (const folder of new Set([data, log])) {
     const home = folder.within(VERSION_FOLDER);
     await createLike(home, folder, aside);
     await createLike(home, folder.within(aside), VERSION_FOLDER);
-    await moveAll(home, folder.within(aside).within(VERSION_FOLDER));
   }
-  const note = formatAsideNote(data.fileOf(aside), { logDir: log.fileOf(aside), lastLogZxid });
-  await data.within(aside).replaceText(ASIDE_NOTE_NAME, note);
+  await moveAside({
+    from: { snapshots: data.within(VERSION_FOLDER), logs: logHome },
+    to: { snapshots: data.within(aside), logs: log.within(aside) },
+    isVersioned: true,
+    isMoved,
+  });
   await giveOwnerOf(data.fileOf(aside), data.within(aside).fileOf(ASIDE_NOTE_NAME));
-  await moveAll(restored, data.within(VERSION_FOLDER));
+  await moveFiles(restored, data.within(VERSION_FOLDER), isMoved);
   await logHome.removeInOrder([SWITCH_GUARD_NAME]);
 }
 
@@ -67,13 +74,14 @@ export async function switchBack({ data, log }: ServerFolders): Promise<boolean>
   }
   if (await data.files.exists(data.within(aside).fileOf(ASIDE_NOTE_NAME))) {
     const home = data.within(VERSION_FOLDER);
-    await home.removeInOrder(await movableNames(home));
+    await home.removeInOrder((await home.names()).filter(isMoved));
     await data.within(aside).removeInOrder([ASIDE_NOTE_NAME]);
   }
+  await data.within(VERSION_FOLDER).removeInOrder([ASIDE_DRAFT_NAME, `${ASIDE_DRAFT_NAME}.tmp`]);
   for (const folder of new Set([data, log])) {
     const former = folder.within(aside).within(VERSION_FOLDER);
     if (await folder.files.exists(former.path)) {
-      await moveAll(former, folder.within(VERSION_FOLDER));
+      await moveFiles(former, folder.within(VERSION_FOLDER), isMoved);
       await rmdir(former.path);
     }
     await rm(folder.fileOf(aside), { recursive: true, force: true });
@@ -82,42 +90,12 @@ export async function switchBack({ data, log }: ServerFolders): Promise<boolean>
   return true;
 }
 
-/**
- * Gives `file` the owner of `model`, so that the server can use what another user has written.
- *
- * @throws FileError
- */
-export async function giveOwnerOf(model: string, file: string): Promise<void> {
-  const { uid, gid } = await stat(model);
-  try {
-    await lchown(file, uid, gid);
-  } catch (error) {
-    // Only the group could not be set, because the owner does not belong to it.
-    if (errnoOf(error) === "EPERM" && (await stat(file)).uid === uid) return;
-    throw FileError.from(
-      error,
-      `give user ${uid}, who owns '${model}', the files in`,
-      path.dirname(file),
-    );
-  }
-}
-
 async function createLike(model: Folder, parent: Folder, name: string): Promise<void> {
   await mkdir(parent.fileOf(name), { mode: (await stat(model.path)).mode });
   await giveOwnerOf(model.path, parent.fileOf(name));
   await parent.sync();
 }
 
-async function moveAll(from: Folder, to: Folder): Promise<void> {
-  for (const name of await movableNames(from)) {
-    await from.files.rename(from.fileOf(name), to.fileOf(name)).catch((error: unknown) => {
-      throw FileError.from(error, "move", from.fileOf(name));
-    });
-  }
-  await to.sync();
-  await from.sync();
-}
-
-async function movableNames(folder: Folder): Promise<string[]> {
-  return (await folder.names()).filter((name) => name !== SWITCH_GUARD_NAME);
+function isMoved(name: string): boolean {
+  return name !== SWITCH_GUARD_NAME;
 }

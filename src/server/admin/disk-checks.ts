@@ -21,7 +21,7 @@ const quarantined: ReadinessCause = {
 
 /** Creates the check for a damaged history, for a server whose storage is open. */
 export function quarantineCheck(storage: Storage): ReadinessCheck {
-  return () => (storage.isQuarantined ? quarantined : null);
+  return () => (storage.isDamaged ? quarantined : null);
 }
 
 /** Returns a cause if the disk is full, or has been stalled for `stallLimitMs`; otherwise null. */

@@ -65,8 +65,11 @@ export async function loadStateOrQuarantine(
     if (options.othersHaveIt || !storage.isQuarantined) return loaded;
     throw new StorageError(
       "corrupt-log",
-      "The history was damaged and is in a folder 'quarantine-<n>', and there is no other server " +
-        "to have it from: put it right there, move it back, and remove the file 'quarantined'",
+      storage.isDamaged
+        ? "The history was damaged and is in a folder 'quarantine-<n>', and there is no other " +
+            "server to have it from: put it right there, move it back, and remove the file 'quarantined'"
+        : "The history was given up, and there is no other server to have one from: name the " +
+            "other servers, or restore the folder 'version-2/given-up-<n>' with 'ensemble restore'",
     );
   } catch (error) {
     if (!isDamage(error)) throw error;

@@ -5,6 +5,7 @@ import { kindOf, compressionOf, readHead } from "../file-content.ts";
 import { VERSION_FOLDER, isHistoryFile } from "../folders/file-names.ts";
 import { Folder, readFile } from "../folders/folder.ts";
 import { nodeFiles } from "../folders/node-files.ts";
+import { isQuarantineName } from "../recovery/set-aside.ts";
 import { StorageError } from "../storage-error.ts";
 import { findKey, missingKey, type DiskKeys } from "./disk-keys.ts";
 import { encryptedKind, keyIdOf } from "./encrypted-header.ts";
@@ -22,14 +23,14 @@ export function findNeededKeys(folders: readonly Folder[]): Promise<NeededKey[]>
 }
 
 /**
- * Returns what all files in the data folders need, also those that were set aside as damaged.
+ * Returns what all files in the data folders need, also those that were set aside.
  * @throws StorageError
  */
 export async function listNeededKeys(dataFolders: readonly string[]): Promise<NeededKey[]> {
   const folders: Folder[] = [];
   for (const dataFolder of dataFolders) {
     const home = new Folder(nodeFiles, path.resolve(dataFolder, VERSION_FOLDER));
-    const aside = (await home.names()).filter((name) => /^quarantine-\d+$/u.test(name));
+    const aside = (await home.names()).filter(isQuarantineName);
     folders.push(home, ...aside.map((name) => home.within(name)));
   }
   return findIn(folders, isHistoryFile);

@@ -4,7 +4,7 @@
  * in the wrong folder are an error.
  */
 import path from "node:path";
-import { errnoOf, type Logger } from "../../base/index.ts";
+import type { Logger } from "../../base/index.ts";
 import { noKeys } from "../encryption/disk-keys.ts";
 import { KeyRing } from "../encryption/key-ring.ts";
 import { StorageError } from "../storage-error.ts";
@@ -49,7 +49,7 @@ export async function openDataFolders(options: StorageOptions): Promise<DataFold
       }
       if (options.createFolders === false) await refuseMissing(files, versioned);
       const finish = folder === dataDir ? null : await settleLostLog(options);
-      await createFolder(files, versioned);
+      await new Folder(files, versioned).create();
       locks.push(await files.lock(folder));
       await finish?.();
     }
@@ -108,19 +108,4 @@ export async function refuseMissing(files: FileOps, folder: string): Promise<voi
   if (await files.exists(folder)) return;
   const message = `Cannot use '${folder}': it is missing, and 'datadir.autocreate' is false`;
   throw new StorageError("missing-folder", message, { file: folder });
-}
-
-/** Creates a folder and its missing parents, and makes their names durable. */
-async function createFolder(files: FileOps, folder: string): Promise<void> {
-  // Node's recursive mkdir never ends in a folder that accepts no new ones, such as /proc.
-  if (await files.exists(folder)) return;
-  const parent = path.dirname(folder);
-  if (parent !== folder) await createFolder(files, parent);
-  try {
-    await files.createFolder(folder);
-  } catch (error) {
-    if (errnoOf(error) === "EEXIST") return;
-    throw StorageError.from(error, "create folder", folder);
-  }
-  await new Folder(files, parent).sync();
 }

@@ -35,6 +35,21 @@ export class Folder {
     return new Folder(this.files, this.fileOf(name), this.keys);
   }
 
+  /** Creates the folder and its missing parents, and makes their names durable. */
+  async create(): Promise<void> {
+    // Node's recursive mkdir never ends in a folder that accepts no new ones, such as /proc.
+    if (await this.files.exists(this.path)) return;
+    const parent = new Folder(this.files, path.dirname(this.path));
+    if (parent.path !== this.path) await parent.create();
+    try {
+      await this.files.createFolder(this.path);
+    } catch (error) {
+      if (errnoOf(error) === "EEXIST") return;
+      throw StorageError.from(error, "create folder", this.path);
+    }
+    await parent.sync();
+  }
+
   async names(): Promise<string[]> {
     try {
       return await this.files.list(this.path);

@@ -103,8 +103,11 @@ async function findIn(home: Folder): Promise<StrayFile[]> {
   const places = [
     // There are few files here, so each is identified by its content, whatever its name.
     { folder: home, candidates: unread },
-    { folder: above, candidates: (await namesIn(above)).filter(isSuspicious) },
   ];
+  // Above data that was set aside are the server's later files.
+  if (path.basename(home.path) === VERSION_FOLDER) {
+    places.push({ folder: above, candidates: (await namesIn(above)).filter(isSuspicious) });
+  }
   for (const name of unread) {
     const folder = home.within(name);
     const below = await folder.files.list(folder.path).catch(() => []);
@@ -127,7 +130,8 @@ async function namesIn(folder: Folder): Promise<string[]> {
 
 /** Whether a file is a server's own, or a hidden one of a file system or an interrupted copy. */
 function isOurs(name: string): boolean {
-  if (/^(?:\.|damaged-|installed-|quarantine)|\.tmp$/.test(name) || isLeftover(name)) return true;
+  if (/^(?:\.|damaged-|installed-|quarantine|given-up-)|\.tmp$/.test(name) || isLeftover(name))
+    return true;
   return /^(?:acceptedEpoch|activeConfig|currentEpoch|volume\.json)$/.test(name);
 }
 

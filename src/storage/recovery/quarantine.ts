@@ -3,7 +3,8 @@
  * files of the history are moved into a folder `quarantine-<n>` beside them and never removed, and
  * the server begins without data. The server has lost transactions that it acknowledged. A mark on
  * the disk therefore forbids it to vote until a leader has sent it the whole history. A crash at
- * any moment leaves either the mark or an unchanged disk.
+ * any moment leaves either the mark or an unchanged disk. A healthy history that gives way to
+ * another one goes the same way, into `given-up-<n>`.
  *
  * The mark is written before the first file is moved. A start that finds the mark continues to move
  * the files. Once all files were moved, any later files of a history are an unfinished copy of the
@@ -12,15 +13,16 @@
  *
  * `acceptedEpoch` stays if it can be read, because it is a promise that outlives the lost data.
  */
-import { errnoOf, type Logger } from "../../base/index.ts";
+import type { Logger } from "../../base/index.ts";
 import { readEpochs } from "../epoch-files.ts";
-import type { DataFolders } from "../folders/data-folders.ts";
 import { isHistoryFile } from "../folders/file-names.ts";
 import type { Folder } from "../folders/folder.ts";
 import { StorageError } from "../storage-error.ts";
+import { isQuarantineName, moveAside, type FolderPair } from "./set-aside.ts";
 
 const MARK_NAME = "quarantined";
-const folderPattern = /^quarantine-(\d{1,6})$/;
+const DAMAGED = "quarantine-";
+const GIVEN_UP = "given-up-";
 
 /** Larger than any mark. */
 const MARK_BYTES_MAX = 64;
@@ -35,8 +37,12 @@ export function isDamage(error: unknown): error is StorageError {
   );
 }
 
-/** What is wrong with a history, and where. */
-export type Damage = Pick<StorageError, "message"> & Partial<Pick<StorageError, "file" | "offset">>;
+/** Why a history is set aside. */
+export interface Damage extends Partial<Pick<StorageError, "file" | "offset">> {
+  readonly message: string;
+  /** Whether the history is healthy, and gives way to another one. @default false */
+  readonly isGivenUp?: boolean | undefined;
+}
 
 /** The quarantine of one server's folders. */
 export class Quarantine {
@@ -44,9 +50,10 @@ export class Quarantine {
   readonly #home: Folder;
   readonly #logger: Logger;
   #isMarked = false;
+  #isGivenUp = false;
   #count = 0;
 
-  constructor({ snapshots, logs }: DataFolders, logger: Logger) {
+  constructor({ snapshots, logs }: FolderPair, logger: Logger) {
     this.#home = snapshots;
     this.#folders = snapshots === logs ? [snapshots] : [snapshots, logs];
     this.#logger = logger;
@@ -57,6 +64,11 @@ export class Quarantine {
     return this.#isMarked;
   }
 
+  /** Whether it is marked because of damage. */
+  get isDamaged(): boolean {
+    return this.#isMarked && !this.#isGivenUp;
+  }
+
   /** Number of damaged histories in the folders, for people to examine and remove. */
   get count(): number {
     return this.#count;
@@ -64,36 +76,41 @@ export class Quarantine {
 
   /** Updates `count` from the disk. */
   async recount(): Promise<void> {
-    this.#count = (await this.#numbers()).size;
+    this.#count = (await this.#numbers(DAMAGED)).size;
   }
 
   /** Continues a quarantine that the previous process did not finish. */
   async resume(): Promise<void> {
     await this.recount();
-    const mark = await this.#home.readText(MARK_NAME, MARK_BYTES_MAX);
-    if (mark === null) return;
+    const mark = await this.#readMark();
+    if (mark === undefined) return;
     this.#isMarked = true;
-    const [state, name = ""] = mark.trim().split(" ");
-    if (state === "moving" && folderPattern.test(name)) {
-      await this.#moveAll(name, await this.#isAcceptedEpochLost());
-      return;
-    }
+    const [state, ...names] = mark;
+    const name = names.at(-1) ?? "";
+    this.#isGivenUp = name.startsWith(GIVEN_UP);
+    if (state === "moving" && isQuarantineName(name)) return this.#moveAll(name);
     for (const folder of this.#folders) await removeHistory(folder);
   }
 
-  /** Moves the whole history aside because of `damage`. Nothing may be written meanwhile. */
-  async begin(damage: Damage): Promise<void> {
-    const name = `quarantine-${Math.max(0, ...(await this.#numbers())) + 1}`;
-    this.#logger.error("Damaged history moved aside: the leader will send everything again", {
-      file: damage.file,
-      offset: damage.offset,
-      reason: damage.message,
-      folder: this.#home.fileOf(name),
-    });
-    await this.#home.replaceText(MARK_NAME, `moving ${name}\n`);
+  /** Moves the whole history aside, and returns where. Nothing may be written meanwhile. */
+  async begin({ message: reason, file, offset, isGivenUp = false }: Damage): Promise<string> {
+    // A move that a full disk has stopped goes on, or the history would be in two folders.
+    const [state, ...begun] = (await this.#readMark()) ?? [];
+    const names = state === "moving" ? begun : [await this.#freeName(DAMAGED)];
+    // 0.2.0 reads the first name, and would remove the files if that were unknown to it.
+    if (isGivenUp && state !== "moving") names.push(await this.#freeName(GIVEN_UP));
+    const name = names.at(-1) ?? "";
+    const folder = this.#home.fileOf(name);
+    const next = "the leader will send everything again";
+    if (isGivenUp)
+      this.#logger.warn(`History given up and moved aside: ${next}`, { reason, folder });
+    else
+      this.#logger.error(`Damaged history moved aside: ${next}`, { file, offset, reason, folder });
+    await this.#home.replaceText(MARK_NAME, `moving ${names.join(" ")}\n`);
     this.#isMarked = true;
-    await this.#moveAll(name, await this.#isAcceptedEpochLost());
-    this.#count += 1;
+    this.#isGivenUp = isGivenUp;
+    await this.#moveAll(name);
+    return folder;
   }
 
   /** Ends the quarantine, because a leader's whole history is on the disk. */
@@ -101,16 +118,25 @@ export class Quarantine {
     if (!this.#isMarked) return;
     await this.#home.removeInOrder([MARK_NAME]);
     this.#isMarked = false;
-    this.#logger.info("The leader's history is here in place of the damaged one");
+    const former = this.#isGivenUp ? "one that was given up" : "damaged one";
+    this.#logger.info(`The leader's history is here in place of the ${former}`);
   }
 
-  /** Returns the numbers of the existing quarantine folders. */
-  async #numbers(): Promise<Set<number>> {
+  async #readMark(): Promise<string[] | undefined> {
+    return (await this.#home.readText(MARK_NAME, MARK_BYTES_MAX))?.trim().split(" ");
+  }
+
+  async #freeName(prefix: string): Promise<string> {
+    return `${prefix}${Math.max(0, ...(await this.#numbers(prefix))) + 1}`;
+  }
+
+  /** Returns the numbers of the existing folders of one kind. */
+  async #numbers(prefix: string): Promise<Set<number>> {
     const numbers = new Set<number>();
     for (const folder of this.#folders) {
       for (const name of await folder.names()) {
-        const number = folderPattern.exec(name)?.[1];
-        if (number !== undefined) numbers.add(Number(number));
+        if (!isQuarantineName(name) || !name.startsWith(prefix)) continue;
+        numbers.add(Number(name.slice(prefix.length)));
       }
     }
     return numbers;
@@ -126,34 +152,17 @@ export class Quarantine {
     }
   }
 
-  async #moveAll(name: string, isAcceptedEpochLost: boolean): Promise<void> {
-    for (const folder of this.#folders) {
-      const isMoved = (file: string): boolean =>
-        isHistoryFile(file) || (isAcceptedEpochLost && file === "acceptedEpoch");
-      await moveInto(folder, name, (await folder.names()).filter(isMoved));
-    }
-    await this.#home.replaceText(MARK_NAME, "moved\n");
+  async #moveAll(name: string): Promise<void> {
+    const isAcceptedEpochLost = await this.#isAcceptedEpochLost();
+    const [snapshots, logs] = [this.#home, this.#folders.at(-1)!];
+    await moveAside({
+      from: { snapshots, logs },
+      to: { snapshots: snapshots.within(name), logs: logs.within(name) },
+      isMoved: (file) => isHistoryFile(file) || (isAcceptedEpochLost && file === "acceptedEpoch"),
+    });
+    await this.#home.replaceText(MARK_NAME, `moved ${name}\n`);
+    await this.recount();
   }
-}
-
-async function moveInto(folder: Folder, name: string, files: readonly string[]): Promise<void> {
-  if (files.length === 0) return;
-  const target = folder.within(name);
-  try {
-    await folder.files.createFolder(target.path);
-  } catch (error) {
-    if (errnoOf(error) !== "EEXIST") throw StorageError.from(error, "create", target.path);
-  }
-  await folder.sync();
-  for (const file of files) {
-    try {
-      await folder.files.rename(folder.fileOf(file), target.fileOf(file));
-    } catch (error) {
-      throw StorageError.from(error, "move aside", folder.fileOf(file));
-    }
-  }
-  await target.sync();
-  await folder.sync();
 }
 
 async function removeHistory(folder: Folder): Promise<void> {

@@ -21,3 +21,4 @@ export {
   readUserText,
   whyUnread,
 } from "./user-files.ts";
+export { giveOwnerOf } from "./give-owner.ts";

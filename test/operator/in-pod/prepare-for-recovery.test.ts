@@ -92,7 +92,7 @@ describe("prepareForRecovery()", () => {
     const history = readdirSync(join(data, "version-2"));
     await obey(config, id);
     expect(readdirSync(data)).toEqual([`before-${NEW}`]);
-    expect(readdirSync(join(data, `before-${NEW}`))).toEqual(history);
+    expect(readdirSync(join(data, `before-${NEW}`))).toEqual([...history, "set-aside.json"].sort());
     await obey(config, id);
     expect(readdirSync(data)).toEqual([`before-${NEW}`]);
     // Somebody moves the data back, or restores a backup.

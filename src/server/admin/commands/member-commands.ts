@@ -107,6 +107,6 @@ function roleOf({ mode }: ServerFacts, { replica }: ServerParts): string {
 function diskProblem({ replica, storage }: ServerParts) {
   const { peer } = replica;
   if (peer.rejection?.code === "wrong-ensemble") return "foreign";
-  if (storage.isQuarantined) return "quarantined";
+  if (storage.isDamaged) return "quarantined";
   return peer.isIncomplete ? "incomplete" : null;
 }
