@@ -139,9 +139,22 @@ export function chmod(path: string): Promise<void> {
   return access(path);
 }
 
+/** Only checks that the file exists, because the simulation has no owners. */
+export function lchown(path: string): Promise<void> {
+  return access(path);
+}
+
+/** Fails, because only the operator calls it. */
+export function rmdir(path: string): Promise<never> {
+  return Promise.reject(systemError("ENOSYS", "rmdir", path));
+}
+
 export function stat(path: string): Promise<{ size: number; mode: number }> {
   const all = operations();
-  return all.promise("read", () => ({ size: all.disk.file(path, "stat").size, mode: 0o644 }));
+  return all.promise("read", () => {
+    const size = all.disk.find(path) === "folder" ? 0 : all.disk.file(path, "stat").size;
+    return { size, mode: 0o644 };
+  });
 }
 
 /** The simulated disk has no links. */
