@@ -14,7 +14,8 @@ import {
 } from "node:fs";
 import { createServer } from "node:net";
 import { join } from "node:path";
-import { expect, test } from "vitest";
+import { Readable } from "node:stream";
+import { expect, onTestFinished, test } from "vitest";
 import { switchBack, switchFolders } from "../../src/backup/restore/switch-folders.ts";
 import { registerRestore } from "../../src/cli/index.ts";
 import { Folder, checkDataFolders, nodeFiles, peekVolume } from "../../src/storage/index.ts";
@@ -40,7 +41,12 @@ function layOut(isMember = true) {
   writeFileSync(join(server.data, "myid"), "1\n");
   const into = (source: string, ...flags: string[]) =>
     runRestore([source, "--into", cfg, ...flags]);
-  return { server, cfg, into, state: () => stateOf(server.data, server.log) };
+  /** Leaves the sign of a server that has served: the epoch of a leader. */
+  const serve = () => {
+    for (const name of ["acceptedEpoch", "currentEpoch"])
+      writeFileSync(join(server.data, "version-2", name), "1025");
+  };
+  return { server, cfg, into, serve, state: () => stateOf(server.data, server.log) };
 }
 
 /** Returns the files and folders below a folder, without those of the lock. */
@@ -61,7 +67,7 @@ function olderSource(): string[] {
 }
 
 test("the former data is set aside, and the printed command brings it back", async () => {
-  const { server, cfg, into, state } = layOut();
+  const { server, cfg, into, serve, state } = layOut();
   const former = [server.data, server.log].map((each) => contentOf(join(each, "version-2")));
   const { aside, undo, warnings } = await into(server.data, "--zxid", "0x100000003");
   expect({ undo, warnings }).toEqual({
@@ -71,6 +77,7 @@ test("the former data is set aside, and the printed command brings it back", asy
   const asides = [aside!, aside!.replace(server.data, server.log)];
   expect(asides.map((each) => contentOf(join(each, "version-2")))).toEqual(former);
   expect(await state()).toMatchObject({ childCount: 2, counter: 9, currentEpoch: 1024 });
+  serve();
   expect((await into(aside!)).warnings).toEqual([]);
   expect(await state()).toMatchObject({ childCount: 9, counter: 9, currentEpoch: 2048 });
   expect((await runRestore([aside!, join(server.folder, "out")])).zxid).toBe("0x10000000a");
@@ -98,8 +105,9 @@ test.for([
 });
 
 test("an undo sends the other voters to their own folders, also when it is repeated", async () => {
-  const { server, cfg, into } = layOut();
+  const { server, cfg, into, serve } = layOut();
   const { aside } = await into(server.data, "--zxid", "0x100000003");
+  serve();
   for (const run of ["first", "repeated"]) {
     const lines = await linesOf([registerRestore], ["restore", aside!, "--into", cfg]);
     expect(lines.slice(2, -1), run).toEqual([
@@ -116,8 +124,52 @@ test("a repeated or corrected restore has the same epochs, and the same way back
   expect((await into(source, ...flags)).undo).toBe(first.undo);
   expect(await state()).toEqual(once);
   expect(readdirSync(server.data).filter((name) => name.startsWith("before-"))).toHaveLength(1);
-  await into(source, ...flags, "--zxid", "0x100000002");
+  expect((await into(source, ...flags, "--zxid", "0x100000002")).undo).toBe(first.undo);
   expect(await state()).toMatchObject({ counter: 9, currentEpoch: 1024, acceptedEpoch: 1024 });
+});
+
+test("the undo of restores that have not served puts each file back as it was", async () => {
+  const { server, into } = layOut();
+  const before = contentOf(server.folder);
+  const [source = "", ...flags] = olderSource();
+  await into(source, ...flags);
+  const { aside } = await into(source, ...flags, "--zxid", "0x100000002");
+  expect(await into(aside!)).toMatchObject({ isPutBack: true, zxid: "0x10000000a", undo: null });
+  expect(contentOf(server.folder)).toEqual(before);
+  await expect(into(aside!)).rejects.toThrow("nothing is left to do");
+});
+
+test("while another member serves, a terminal is asked, and a script is warned", async () => {
+  const { server, cfg, into } = layOut();
+  const before = contentOf(server.folder);
+  let state = "Mode: follower\n";
+  const other = createServer((socket) => socket.resume().end(state)).listen(port, "127.0.0.2");
+  await once(other, "listening");
+  onTestFinished(() => void other.close());
+  const words = ["restore", server.data, "--zxid", "0x100000003", "--into", cfg];
+  const answer = (text: string) => {
+    const stdin = Object.assign(Readable.from([text]), { isTTY: true });
+    return linesOf([registerRestore], words, { stdin });
+  };
+  await expect(answer("\n")).rejects.toThrow("Nothing was restored");
+  expect(contentOf(server.folder)).toEqual(before);
+  const advice = (await answer("y\n")).join("\n");
+  expect(advice).toContain(`ensemble rejoin ${cfg}`);
+  expect(advice).not.toContain("each other voter");
+  const again = async () => (await into(server.data, "--zxid", "0x100000003")).warnings;
+  expect(await again()).toEqual([expect.stringContaining("in service: 2. One lost disk needs no")]);
+  state = "This ZooKeeper instance is not currently serving requests\n";
+  expect(await again()).toEqual([]);
+});
+
+test("data of another ensemble is a warning", async () => {
+  const { cfg, into } = layOut();
+  const [source = "", ...flags] = olderSource();
+  const volume = { ensembleId: "staging", isIdSettled: true, isIncomplete: false };
+  writeFileSync(join(source, "version-2", "volume.json"), formatVolumeRecord(volume));
+  appendFileSync(cfg, "ensemble.id=production\n");
+  const { warnings } = await into(source, ...flags);
+  expect(warnings).toEqual([expect.stringMatching(/of 'staging', .* ensemble.id=production/u)]);
 });
 
 test("a restore from the server's own files can be repeated, although it has moved them", async () => {
@@ -193,13 +245,17 @@ test("owner, modes, membership and identity stay, and damaged former data is a w
 });
 
 test("the disk keys of the configuration encrypt the new data, and read the former", async () => {
-  const { server, cfg, into } = layOut();
+  const { server, cfg, into, serve } = layOut();
   const keyFile = writeKeys(join(server.folder, "keys"), 1);
   appendFileSync(cfg, `ensemble.encryption.keyFile=${keyFile}\n`);
   const first = await into(server.data, "--zxid", "0x100000003");
   await expect(stateOf(server.data, server.log)).rejects.toThrow(idOf(1));
-  const { aside } = await into(first.aside!);
-  expect((await into(aside!)).warnings).toEqual([]);
+  serve();
+  const { aside, warnings } = await into(first.aside!);
+  expect(warnings).toEqual([]);
+  expect(await into(aside!)).toMatchObject({
+    zxid: expect.stringMatching(/^0x400\w{8}$/u) as string,
+  });
 });
 
 test("a running server, a bad source and a stop change nothing", async () => {

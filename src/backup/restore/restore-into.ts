@@ -2,6 +2,7 @@
  * Restores into the folders of a stopped server. All is read and written before anything of the
  * server's changes, and its former data stays beside the new.
  */
+import { existsSync } from "node:fs";
 import { chmod, rm, stat } from "node:fs/promises";
 import {
   Folder,
@@ -12,15 +13,28 @@ import {
   peekFolders,
 } from "../../storage/index.ts";
 import { PRIVATE_FILE_MODE } from "../../system/files/index.ts";
-import { freeAsideName, isAsideName } from "../moments/aside-folders.ts";
+import { BackupError } from "../backup-error.ts";
+import { freeAsideName, isAsideName, readAsideNote } from "../moments/aside-folders.ts";
 import { RESTORED_NOTE_NAME, momentKey, readRestoredNote } from "../moments/restored-folder.ts";
 import type { RestoredNote } from "../moments/restored-folder.ts";
 import type { BranchTarget } from "./begin-branch.ts";
 import { readVolumeOf } from "./former-data.ts";
 import { holdFolders } from "./hold-folders.ts";
 import type { RestoreInput } from "./read-for-restore.ts";
-import { prepareRestore, readSource, type CommonOptions, type Restored } from "./restore.ts";
-import { giveOwnerOf, switchBack, switchFolders, type ServerFolders } from "./switch-folders.ts";
+import {
+  describeInput,
+  prepareRestore,
+  readSource,
+  type CommonOptions,
+  type Restored,
+} from "./restore.ts";
+import {
+  giveOwnerOf,
+  putBack,
+  switchBack,
+  switchFolders,
+  type ServerFolders,
+} from "./switch-folders.ts";
 import { withDraft, writeDraft } from "./write-folder.ts";
 
 export interface RestoreIntoOptions extends Omit<CommonOptions, "read"> {
@@ -31,6 +45,10 @@ export interface RestoreIntoOptions extends Omit<CommonOptions, "read"> {
   readonly dataDir: string;
   readonly dataLogDir: string;
   readonly role: BranchTarget["role"];
+  /** The source's name in `dataDir`, if it is there and is wanted just as it is; otherwise null. */
+  readonly wantedAsItIs: string | null;
+  /** May refuse a new branch by throwing. Called before the source is read. */
+  readonly confirm: () => Promise<void>;
   /** Keeps a server away that does not know our lock. Called once the folders are locked. */
   readonly keepOthersOut: () => Promise<void>;
 }
@@ -38,6 +56,8 @@ export interface RestoreIntoOptions extends Omit<CommonOptions, "read"> {
 export interface RestoredInto extends Restored {
   /** The folder whose restore undoes this one; null if the server had no data. */
   readonly aside: string | null;
+  /** Whether the former files are back as they were, because no server had served since. */
+  readonly isPutBack: boolean;
 }
 
 /** @throws BackupError, FileError or StorageError; the server's data is then unchanged. */
@@ -45,19 +65,46 @@ export function restoreInto(options: RestoreIntoOptions): Promise<RestoredInto> 
   return holdFolders(options, async (folders) => {
     await options.keepOthersOut();
     await switchBack(folders);
-    return replace(folders, options);
+    const before = await readUnserved(folders);
+    if (!(await canPutBack(folders, before, options.wantedAsItIs))) {
+      await options.confirm();
+      return replace(folders, before, options);
+    }
+    const input = await readSource({ ...options, read: () => options.read(null) });
+    await putBack(folders, options.wantedAsItIs ?? "");
+    return { ...describeInput(input), aside: null, isPutBack: true };
   });
 }
 
-async function replace(folders: ServerFolders, options: RestoreIntoOptions): Promise<RestoredInto> {
+/** Whether `name` is the folder that the last restore has set aside, and nothing has used its data. */
+async function canPutBack(
+  folders: ServerFolders,
+  before: RestoredNote | null,
+  name: string | null,
+): Promise<boolean> {
+  if (name === null || !isAsideName(name)) return false;
+  const folder = folders.data.fileOf(name);
+  if (!existsSync(folder)) {
+    const done = "If an undo has put its files back, nothing is left to do";
+    throw new BackupError("not-found", `There is no folder '${folder}'. ${done}`);
+  }
+  const hasLogsBeside = readAsideNote(folder)?.logDir === folders.log.fileOf(name);
+  return before?.aside === name && hasLogsBeside && hasOnlyOurs(folders);
+}
+
+/** @param before the note of a restore that no server has served from. */
+async function replace(
+  folders: ServerFolders,
+  before: RestoredNote | null,
+  options: RestoreIntoOptions,
+): Promise<RestoredInto> {
   const { data, log } = folders;
   const { role, request } = options;
-  const before = await readUnserved(folders);
-  const earlier = isAsideName(String(before?.aside)) ? (before?.aside ?? null) : null;
+  const noted = String(before?.aside);
+  const earlier = isAsideName(noted) && existsSync(data.fileOf(noted)) ? noted : null;
   const replaced = earlier !== null && before?.request === request ? data.fileOf(earlier) : null;
   const input = await readSource({ ...options, read: () => options.read(replaced) });
   const moment = momentKey(input);
-  // A repeated command replaces only its own result, so the way back stays the same.
   const isRepeated = before?.moment === moment;
   const { isUnused, activeConfig } = await peekFolders(options);
   const { start, restored } = await prepareRestore(input, options, {
@@ -70,8 +117,10 @@ async function replace(folders: ServerFolders, options: RestoreIntoOptions): Pro
     isAsideOnly: isRepeated && input.isUndo && earlier !== null,
   });
   const name = freeAsideName([data.path, log.path], options.clock.wallMs());
-  const aside = isRepeated || isUnused ? earlier : name;
-  const isWorthless = isUnused || (isRepeated && (await hasOnlyOurs(folders)));
+  // A repeated or corrected restore replaces only its own result, so the way back stays the same.
+  const isRedone = isRepeated || earlier !== null;
+  const aside = isRedone || isUnused ? earlier : name;
+  const isWorthless = isUnused || (isRedone && (await hasOnlyOurs(folders)));
   const note: RestoredNote = { epoch: start.currentEpoch, ...start.known, request, moment, aside };
   await withDraft(data.path, async (draft) => {
     const written = await writeDraft(input.tree, draft, { ...options, start, activeConfig });
@@ -83,7 +132,7 @@ async function replace(folders: ServerFolders, options: RestoreIntoOptions): Pro
   for (const folder of isWorthless ? new Set([data, log]) : []) {
     await rm(folder.fileOf(name), { recursive: true });
   }
-  return { ...restored, aside: aside === null ? null : data.fileOf(aside) };
+  return { ...restored, aside: aside === null ? null : data.fileOf(aside), isPutBack: false };
 }
 
 /** Returns the note of the last restore, if no server has served from its data. */

@@ -43,8 +43,7 @@ export async function switchFolders(
   aside: string,
 ): Promise<void> {
   const logHome = log.within(VERSION_FOLDER);
-  await logHome.replaceText(GUARD_DRAFT_NAME, `${GUARD_TEXT}\n${aside}\n`);
-  await logHome.rename(GUARD_DRAFT_NAME, SWITCH_GUARD_NAME);
+  await setGuard(logHome, aside);
   for (const folder of new Set([data, log])) {
     const home = folder.within(VERSION_FOLDER);
     await createLike(home, folder, aside);
@@ -59,6 +58,17 @@ export async function switchFolders(
   await giveOwnerOf(data.fileOf(aside), data.within(aside).fileOf(ASIDE_NOTE_NAME));
   await moveFiles(restored, data.within(VERSION_FOLDER), isMoved);
   await logHome.removeInOrder([SWITCH_GUARD_NAME]);
+}
+
+/** Takes back a finished switch, and deletes the new files. No log may have been written since. */
+export async function putBack(folders: ServerFolders, aside: string): Promise<void> {
+  await setGuard(folders.log.within(VERSION_FOLDER), aside);
+  await switchBack(folders);
+}
+
+async function setGuard(logHome: Folder, aside: string): Promise<void> {
+  await logHome.replaceText(GUARD_DRAFT_NAME, `${GUARD_TEXT}\n${aside}\n`);
+  await logHome.rename(GUARD_DRAFT_NAME, SWITCH_GUARD_NAME);
 }
 
 /** Takes back a switch that was not finished. Returns whether there was one. */

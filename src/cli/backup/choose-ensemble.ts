@@ -4,10 +4,12 @@ import {
   familyOf,
   findRanges,
   folderOf,
+  inferHistory,
   listHistories,
   membersOfFamily,
   openArchive,
   type ArchiveStore,
+  type WantedMoment,
 } from "../../backup/index.ts";
 import { messageOf } from "../../base/index.ts";
 import type { Output } from "../shared/output/output.ts";
@@ -15,19 +17,31 @@ import { describeMoment, momentOf } from "./moment-text.ts";
 
 type Remarks = Pick<Output, "remark">;
 
+interface Choice {
+  /** Lets the moment decide among the histories of one ensemble, if none is named. */
+  readonly target?: WantedMoment;
+  /** Whether to refuse a name under which several histories were begun. @default false */
+  readonly isStrict?: boolean;
+}
+
 /**
- * @param isStrict whether to refuse a name under which several histories were begun.
  * @throws BackupError when the archive is empty, or the choice is not clear.
  */
 export async function chooseEnsemble(
   store: ArchiveStore,
   wanted: string | undefined,
   output: Remarks,
-  isStrict = false,
+  { target, isStrict = false }: Choice = {},
 ): Promise<string> {
   const all = await listAll(store, output);
   const [only = ""] = all;
   if (wanted === undefined && all.length === 1) return only;
+  const inferred = wanted === undefined && target ? await inferHistory(store, all, target) : null;
+  if (inferred !== null) {
+    const others = all.filter((each) => each !== inferred).join(", ");
+    output.remark(`Reading the history '${inferred}'. For ${others}, add --ensemble`);
+    return inferred;
+  }
   const name = folderOf(wanted ?? "");
   if (!all.includes(name)) throw await askForChoice(store, all);
   const others = membersOfFamily(all, name).slice(1);

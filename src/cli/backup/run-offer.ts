@@ -53,7 +53,9 @@ export async function runOffer(
     throw error;
   };
   // The operator names an ensemble, and nobody reads a warning before the data is replaced.
-  const choice = chooseEnsemble(store, flags.ensemble, output, target.kind !== "zxid");
+  const choice = chooseEnsemble(store, flags.ensemble, output, {
+    isStrict: target.kind !== "zxid",
+  });
   const ensemble = await choice.catch(refuse(null));
   const lastZxid = flags.lastZxid === undefined ? 0n : readZxid("--last-zxid", flags.lastZxid);
   const dataDir = await mkdtemp(path.join(folder, "restored-"));

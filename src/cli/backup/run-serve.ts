@@ -37,7 +37,7 @@ export async function runServe(
   const stop = new AbortController();
   void stopped.promise.then(() => stop.abort());
   const store = await openArchiveStore(archive, flags, output, { signal: stop.signal });
-  const ensemble = await chooseEnsemble(store, flags.ensemble, output);
+  const ensemble = await chooseEnsemble(store, flags.ensemble, output, { target });
   const { tree, zxid, timeMs, warnings } = await readMoment(store, ensemble, target);
   for (const warning of warnings) output.remark(`warning: ${warning}`);
   forgetMembers(tree);

@@ -20,6 +20,7 @@ export function registerRestore(program: Command, deps: CommandDeps): void {
     .argument("<archive>", `${ARCHIVE}; or the dataDir of a server`)
     .argument("[dataDir]", "dataDir of a new server, without data; or use --into")
     .option("--into <file>", "zoo.cfg of a stopped server: replace its data, and set the old aside")
+    .option("--yes", "with --into, do not ask although other members serve")
     .option(
       "--replaces <folder>",
       "dataDir or dataLogDir whose sequence numbers and epochs must not come again; repeatable",

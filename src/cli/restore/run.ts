@@ -24,10 +24,12 @@ import { formatJsonLine } from "../shared/output/json-line.ts";
 import { Output } from "../shared/output/output.ts";
 import { shellWord } from "../shared/output/shell-word.ts";
 import { printingLogger } from "../shared/printing-logger.ts";
+import { askToGoOn, warnOfOthers } from "./check-others.ts";
 import { PortHold } from "./hold-ports.ts";
 
 export interface RestoreFlags extends MomentFlags {
   readonly into?: string;
+  readonly yes?: boolean;
   readonly replaces?: readonly string[];
 }
 
@@ -41,8 +43,6 @@ interface Run {
   readonly archive: string;
   /** What is restored: the ensemble in the archive, once that is known. */
   source: string;
-  /** Whether the source is the data that an earlier restore has set aside, once that is known. */
-  isUndo: boolean;
 }
 
 export async function runRestore(
@@ -58,7 +58,7 @@ export async function runRestore(
   const output = new Output(flags, deps);
   const target = readTarget(flags, deps.clock);
   const { signal } = stop;
-  const run = { flags, deps, output, target, signal, archive, source: archive, isUndo: false };
+  const run = { flags, deps, output, target, signal, archive, source: archive };
   if (dataDir !== undefined && flags.into === undefined) await runForFolder(run, dataDir);
   else if (dataDir === undefined && flags.into !== undefined) await runInto(run, flags.into);
   else throw new EnsembleError("usage", "Expected either a new dataDir or --into with a zoo.cfg");
@@ -69,53 +69,93 @@ async function runForFolder(run: Run, dataDir: string): Promise<void> {
   const read = (): Promise<RestoreInput> => readSource(run, keys, run.flags.dataLogDir);
   const done = await restore({ ...commonOptions(run), read, keys, dataDir });
   report(run, done, { dataDir }, [
-    `Copy '${dataDir}/version-2' to every voter before you start the first one`,
+    `To use it, stop all servers, and give each voter a copy of '${dataDir}/version-2'`,
   ]);
 }
 
 async function runInto(run: Run, file: string): Promise<void> {
-  const { archive, flags, deps } = run;
+  const { archive, flags, deps, signal } = run;
   const config = loadAsItsServer(file, readLaunch(file, deps.env));
   const [dataDir, dataLogDir] = [path.resolve(config.dataDir), path.resolve(config.dataLogDir)];
   const keys = readServerKeys(config.diskEncryption);
   const sourceKeys = flags.keyFile === undefined ? keys : readKeyFile(flags.keyFile);
   const role = roleOf(config);
   const ports = new PortHold();
+  const found = { isUndo: false, doOthersServe: false, warnings: [] as string[] };
+  const isPlain =
+    run.target.kind === "latest" && (flags.replaces ?? flags.dataLogDir) === undefined;
   const done = await restoreInto({
     ...commonOptions(run),
     ...{ dataDir, dataLogDir, keys, role },
     request: formatJsonLine({ source: archive, ...run.target }),
+    wantedAsItIs:
+      isPlain && placeIn(config, path.dirname(archive)) === "" ? path.basename(archive) : null,
     read: async (replaced) => {
-      if (replaced === null || placeIn(config, archive) !== "") {
-        const logs = flags.dataLogDir ?? ownLogsOf(archive, config);
-        const input = await readSource(run, sourceKeys, logs);
-        run.isUndo = input.isUndo;
-        return input;
+      if (replaced !== null && placeIn(config, archive) === "") {
+        // The first run has moved the source.
+        const logs = ownLogsOf(replaced, config);
+        return {
+          ...(await readSource({ ...run, archive: replaced }, sourceKeys, logs)),
+          isUndo: false,
+        };
       }
-      // The first run has moved the source.
-      const moved = { ...run, archive: replaced };
-      return {
-        ...(await readSource(moved, sourceKeys, ownLogsOf(replaced, config))),
-        isUndo: false,
-      };
+      const input = await readSource(
+        run,
+        sourceKeys,
+        flags.dataLogDir ?? ownLogsOf(archive, config),
+      );
+      found.isUndo = input.isUndo;
+      found.warnings.push(...warnOfOtherEnsemble(config, input));
+      return input;
+    },
+    confirm: async () => {
+      const warning = await warnOfOthers(config);
+      if (warning === null) return;
+      found.doOthersServe = true;
+      if (deps.stdin.isTTY === true && flags.yes !== true) await askToGoOn(warning, deps, signal);
+      else found.warnings.push(warning);
     },
     keepOthersOut: () => ports.take(config),
   }).finally(() => ports.release());
-  const { aside } = done;
+  const { aside, isPutBack } = done;
   const undo =
     aside === null ? null : `ensemble restore ${shellWord(aside)} --into ${shellWord(file)}`;
-  const isAlone = role === "standalone" || config.servers.size === 1;
-  report(run, done, { dataDir, dataLogDir, aside, undo }, [
+  const advice = [
     aside === null ? `'${dataDir}' had no data before` : `The former data is in '${aside}'`,
-    ...(isAlone ? [] : adviseOtherVoters(run, file, done.zxid)),
-    ...(undo === null ? [] : [`To undo it: ${undo}`]),
-  ]);
+  ];
+  // To restore the others as well would lose what they serve, so no command for that is printed.
+  if (found.doOthersServe) advice.push(adviseRejoin(file));
+  else if (role === "voter")
+    advice.push(...adviseOtherVoters(run, file, found.isUndo ? null : done.zxid));
+  if (undo !== null) advice.push(`To undo it: ${undo}`);
+  const warnings = [...found.warnings, ...done.warnings];
+  const places = { dataDir, dataLogDir, aside, undo, isPutBack };
+  report(run, { ...done, warnings }, places, isPutBack ? [PUT_BACK] : advice);
 }
 
-/** The command names the zxid, because `--time 2h` or no moment means another one at each run. */
-function adviseOtherVoters({ archive, flags, isUndo }: Run, file: string, zxid: bigint): string[] {
+const PUT_BACK = "This server has not served since its restore, so its files are back as they were";
+
+function warnOfOtherEnsemble(config: ServerConfig, { ensembleId }: RestoreInput): string[] {
+  if (config.ensembleId === null || [null, config.ensembleId].includes(ensembleId)) return [];
+  return [
+    `This is the data of '${ensembleId}', but ${config.file} has ensemble.id=${config.ensembleId}. ` +
+      "If that is a mistake, restore the right data before you start the server",
+  ];
+}
+
+function adviseRejoin(file: string): string {
+  const command = `ensemble rejoin ${shellWord(file)} --accept-data-loss`;
+  return `To give up the restored data, and take that of the others: ${command}`;
+}
+
+/**
+ * The command names the zxid, because `--time 2h` or no moment means another one at each run.
+ *
+ * @param zxid null for an undo.
+ */
+function adviseOtherVoters({ archive, flags }: Run, file: string, zxid: bigint | null): string[] {
   const before = "Before you start any server, each other voter needs";
-  if (isUndo) return [`${before} the undo command that its own restore printed`];
+  if (zxid === null) return [`${before} the undo command that its own restore printed`];
   const words = [
     shellWord(archive),
     ...spellHistoryOptions(flags),
@@ -141,7 +181,7 @@ async function readSource(run: Run, keys: DiskKeys, logSource?: string): Promise
   }
   const opened = await openArchiveStore(archive, flags, output, { signal: run.signal });
   return watchStore(opened, output, async (store) => {
-    run.source = await chooseEnsemble(store, flags.ensemble, output);
+    run.source = await chooseEnsemble(store, flags.ensemble, output, { target });
     return readForRestore(store, run.source, target);
   });
 }
@@ -155,7 +195,7 @@ function ownLogsOf(source: string, config: ServerConfig): string | undefined {
 
 /** Returns the way from the server's `dataDir` down to `source`; null if it is elsewhere. */
 function placeIn({ dataDir }: ServerConfig, source: string): string | null {
-  if (!existsSync(source)) return null;
+  if (!existsSync(source) || !existsSync(dataDir)) return null;
   const place = path.relative(realpathSync(dataDir), realpathSync(source));
   return place.startsWith("..") ? null : place;
 }

@@ -23,13 +23,17 @@ export function ownPortOf(config: ServerConfig): OwnPort | null {
 }
 
 /** Asks by `srvr`, which every server allows. With TLS, it shows the server's own certificate. */
-export function askOwnServer(config: ServerConfig, port: OwnPort): Promise<Answer<ServerReport>> {
-  if (!port.hasTls) return askServer(port, { timeoutMs: ANSWER_MS_MAX });
+export function askOwnServer(
+  config: ServerConfig,
+  port: OwnPort,
+  timeoutMs = ANSWER_MS_MAX,
+): Promise<Answer<ServerReport>> {
+  if (!port.hasTls) return askServer(port, { timeoutMs });
   const keyStore = config.tls?.keyStore ?? null;
   const tls: TlsOptions & { readonly rejectUnauthorized: boolean } = {
     ...(keyStore !== null && clientKeyIn(storeOf(keyStore), [])),
     // The question has no secret, and a certificate seldom names localhost.
     rejectUnauthorized: false,
   };
-  return askServer(port, { tls, timeoutMs: ANSWER_MS_MAX });
+  return askServer(port, { tls, timeoutMs });
 }

@@ -82,7 +82,12 @@ export async function runArchiveExport(
   }
   const opened = await openArchiveStore(archive, flags, output);
   const subtree = await watchStore(opened, output, async (store) =>
-    exportFromArchive(store, await chooseEnsemble(store, flags.ensemble, output), root, target),
+    exportFromArchive(
+      store,
+      await chooseEnsemble(store, flags.ensemble, output, { target }),
+      root,
+      target,
+    ),
   );
   for (const warning of subtree.warnings) output.remark(`warning: ${warning}`);
   await write(subtree, flags, deps);

@@ -8,6 +8,8 @@ import {
   isServerFolder,
   readTransactions,
   type StoreKeys,
+  type TxnFilter,
+  type WantedMoment,
 } from "../../../backup/index.ts";
 import { findDataFolders } from "../../../config/index.ts";
 import {
@@ -44,7 +46,7 @@ export interface History {
 /** @param source an archive, or the `dataDir` of a server. */
 export async function openHistory(
   source: string,
-  flags: HistoryFlags,
+  flags: HistoryFlags & TxnFilter,
   output: Output,
 ): Promise<History> {
   if (await isServerFolder(source)) return openServerHistory(source, flags);
@@ -54,13 +56,15 @@ export async function openHistory(
 
 export async function openArchivedHistory(
   archive: string,
-  flags: HistoryFlags,
+  flags: HistoryFlags & TxnFilter,
   output: Output,
 ): Promise<History> {
   const store = await openArchiveStore(archive, flags, output);
+  const { until: timeMs } = flags;
+  const target: WantedMoment = timeMs === undefined ? { kind: "latest" } : { kind: "time", timeMs };
   const reader = await ArchiveReader.open(
     store,
-    await chooseEnsemble(store, flags.ensemble, output),
+    await chooseEnsemble(store, flags.ensemble, output, { target }),
   );
   return {
     read: async (visit) => {

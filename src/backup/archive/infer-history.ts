@@ -1,0 +1,70 @@
+/** Finds the history that a user means who has named none, among those begun under one name. */
+import type { WantedMoment } from "../names/wanted-moment.ts";
+import type { ArchiveStore } from "../stores/store.ts";
+import type { Archive } from "./archive.ts";
+import { familyOf } from "./histories.ts";
+import { openArchive } from "./open-archive.ts";
+import { UNKNOWN_ORIGIN, hasOtherMembers, type Origin } from "./origin.ts";
+import { findKnownEnd, findKnownMoments } from "./restorable-moments.ts";
+import { shareStamps } from "./stamps.ts";
+
+/**
+ * Returns the only history that has the moment. Without one, it chooses only if each history began
+ * with a restore of its own ensemble: after a rebuild, the newest may be an empty tree.
+ *
+ * @param names in the order in which they began.
+ * @returns null if the user must choose.
+ */
+export async function inferHistory(
+  store: ArchiveStore,
+  names: readonly string[],
+  target: WantedMoment,
+): Promise<string | null> {
+  if (new Set(names.map(familyOf)).size !== 1) return null;
+  const all: Archive[] = [];
+  for (const name of names) all.push(await openArchive(store, name));
+  const places = all.map((archive) => placeOf(target, archive));
+  const holders = names.filter((_, index) => places[index] === "within");
+  if (holders.length > 0) return holders.length === 1 ? holders[0]! : null;
+  if (!all.every((archive, index) => isRestoredFrom(archive, all.slice(0, index)))) return null;
+  // If a moment was named, this history refuses it, and names the nearest one.
+  return names[Math.max(0, places.lastIndexOf("after"))]!;
+}
+
+/** A gap or damage within a history changes nothing: another history is no substitute. */
+function placeOf(target: WantedMoment, archive: Archive): "before" | "within" | "after" {
+  if (target.kind === "latest") return "after";
+  const moments = findKnownMoments(archive);
+  if (target.kind === "time") {
+    if (!moments.some(({ timeMs }) => timeMs <= target.timeMs)) return "before";
+    return target.timeMs <= lastTimeOf(archive) ? "within" : "after";
+  }
+  if (target.zxid < (moments[0]?.zxid ?? 0n)) return "before";
+  return target.zxid <= findKnownEnd(archive) ? "within" : "after";
+}
+
+/** Whether a history has followed the last of `earlier` on its servers, with restored data. */
+function isRestoredFrom(archive: Archive, earlier: readonly Archive[]): boolean {
+  const last = earlier.at(-1);
+  if (last === undefined) return true;
+  const stamps = archive.bases[0]?.stamps ?? null;
+  if (stamps === null || stamps.restoredAt === 0n) return false;
+  const bases = earlier.flatMap((each) => each.bases);
+  return (
+    stamps.restoredAt !== last.bases.at(-1)?.stamps?.restoredAt &&
+    bases.some((base) => base.stamps === null || shareStamps(base.stamps, stamps)) &&
+    !hasOtherMembers(originAt(last, -1), originAt(archive, 0)) &&
+    lastTimeOf(last) <= lastTimeOf(archive)
+  );
+}
+
+function originAt({ bases }: Archive, index: number): Origin {
+  return bases.at(index)?.lineage?.origin ?? UNKNOWN_ORIGIN;
+}
+
+/** A history lasts as long as an archiver has seen that nothing followed it. */
+function lastTimeOf(archive: Archive): number {
+  const times = findKnownMoments(archive).map(({ timeMs }) => timeMs);
+  const quiet = archive.notes.map(({ untilMs }) => untilMs);
+  return [...times, ...quiet].reduce((left, right) => Math.max(left, right), 0);
+}

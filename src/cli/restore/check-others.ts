@@ -1,0 +1,62 @@
+/** Tells the user that other members serve, because a restore of one member is seldom meant. */
+import { createInterface } from "node:readline";
+import { EnsembleError, isLoopback, isWildcard } from "../../base/index.ts";
+import type { ServerConfig } from "../../config/index.ts";
+import type { ServerSpec } from "../../wire/index.ts";
+import { askOwnServer, ownPortOf, type OwnPort } from "../shared/ask-own-server.ts";
+import type { CommandDeps } from "../shared/output/command-deps.ts";
+
+const ANSWER_MS_MAX = 3000;
+
+/** Returns a warning if other members serve; otherwise null. */
+export async function warnOfOthers(config: ServerConfig): Promise<string | null> {
+  const others = config.replicated
+    ? [...config.servers.values()].filter(({ sid }) => sid !== config.myId)
+    : [];
+  const serves = await Promise.all(others.map((other) => isServing(config, other)));
+  const ids = others.filter((_, index) => serves[index]).map(({ sid }) => sid);
+  if (ids.length === 0) return null;
+  return (
+    `Other members of ${config.file} are in service: ${ids.join(", ")}. One lost disk needs no ` +
+    "restore: start its server with empty folders, and the leader sends it all data. With " +
+    "restored data that the others lack, an Ensemble server stays out, and a ZooKeeper server " +
+    "can erase their writes"
+  );
+}
+
+/** @throws EnsembleError `refused` unless the answer is yes. */
+export async function askToGoOn(
+  warning: string,
+  { stdin, stderr }: CommandDeps,
+  signal: AbortSignal,
+): Promise<void> {
+  stderr.write(`${warning}\nRestore this server anyway? [y/N] `);
+  for await (const line of createInterface({ input: stdin, terminal: false, signal })) {
+    if (/^y(?:es)?$/iu.test(line.trim())) return;
+    break;
+  }
+  throw new EnsembleError("refused", "Nothing was restored");
+}
+
+async function isServing(config: ServerConfig, other: ServerSpec): Promise<boolean> {
+  const port = clientPortOf(config, other);
+  const answer = port === null ? null : await askOwnServer(config, port, ANSWER_MS_MAX);
+  if (answer?.ok === true) return ![null, "read-only"].includes(answer.value.mode);
+  // Its port for clients is unknown, or lets us not in. So it counts if it runs.
+  const { probePort } = await import("../../server/index.ts");
+  const ports = other.addresses.map(({ host, electionPort }) => probePort(host, electionPort));
+  return (await Promise.all(ports)).includes("open");
+}
+
+/** A member whose line has no port for clients is likely to have the same one as this member. */
+function clientPortOf(config: ServerConfig, other: ServerSpec): OwnPort | null {
+  const { clientAddress, secureClientAddress, addresses } = other;
+  const given = clientAddress ?? secureClientAddress;
+  const isNamed = given !== undefined && !isWildcard(given.host) && !isLoopback(given.host);
+  const host = isNamed ? given.host : addresses[0]?.host;
+  if (host === undefined) return null;
+  const hasTls = clientAddress === undefined || config.isClientTlsRequired;
+  if (given !== undefined) return { host, port: given.port, hasTls };
+  const own = ownPortOf(config);
+  return own && { ...own, host };
+}
