@@ -44,7 +44,9 @@ export async function moveAside({ from, to, isVersioned = false, isMoved }: Move
   const homeIn = (folder: Folder): Folder => (isVersioned ? folder.within(VERSION_FOLDER) : folder);
   const [home, logHome] = [homeIn(to.snapshots), homeIn(to.logs)];
   for (const folder of [from.snapshots, to.snapshots, to.logs]) await folder.create();
-  const last = parseLogNames([...(await namesIn(from.logs)), ...(await logHome.names())]).at(-1);
+  // The guard of a restore has the name of a log, and stays.
+  const names = [...(await namesIn(from.logs)).filter(isMoved), ...(await logHome.names())];
+  const last = parseLogNames(names).at(-1);
   const note = {
     name: path.basename(to.snapshots.path),
     logDir: to.logs.path === to.snapshots.path ? "." : to.logs.path,
