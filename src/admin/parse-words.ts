@@ -1,6 +1,7 @@
 /** Parses the answers to `srvr`, `mntr`, `conf` and `cons`, of Ensemble and of ZooKeeper. */
 import type { Concern } from "../health/index.ts";
-import { QuorumConfigError, parseQuorumConfig, type QuorumConfig } from "../wire/index.ts";
+import { QuorumConfigError, WireError, parseQuorumConfig, parseStanding } from "../wire/index.ts";
+import type { QuorumConfig, Standing } from "../wire/index.ts";
 
 const MODES = ["leader", "follower", "observer", "standalone", "read-only"] as const;
 
@@ -43,6 +44,8 @@ export interface ServerReport {
   readonly id: number | null;
   readonly ensembleId: string | null;
   readonly historyId: string | null;
+  /** Its history with the branch, also while it does not serve. Servers tell it from 0.3.0 on. */
+  readonly standing: Standing | null;
   readonly adminPort: number | null;
   readonly isAdminSecure: boolean;
   /** Whether the admin port takes no plain HTTP. */
@@ -84,6 +87,7 @@ export function parseSrvr(text: string): ServerReport | null {
     id: count("Server id"),
     ensembleId: one("Ensemble id"),
     historyId: one("History id"),
+    standing: standingOf(one("Branch")),
     adminPort: Number(adminPort) < 2 ** 16 ? Number(adminPort) : null,
     isAdminSecure: scheme === "https",
     needsAdminTls: all("Admin HTTPS", "(required)").length > 0,
@@ -96,6 +100,15 @@ export function parseSrvr(text: string): ServerReport | null {
     concerns: count("Alerts") === null ? null : concerns,
     config: parseMembership(all("Member").join("\n")),
   };
+}
+
+function standingOf(text: string | null): Standing | null {
+  try {
+    return text === null ? null : parseStanding(text);
+  } catch (error) {
+    if (error instanceof WireError) return null;
+    throw error;
+  }
 }
 
 function roomOf([name, ...figures]: string[], subtrees: string[][]): DataRoom | null {

@@ -21,6 +21,7 @@ import { registerMember, type MemberDeps } from "./member/command.ts";
 import { registerMirror } from "./mirror/command.ts";
 import { registerOperator } from "./operator/command.ts";
 import { registerRecover } from "./recover/command.ts";
+import { registerRejoin } from "./rejoin/command.ts";
 import { registerRestore } from "./restore/command.ts";
 import { registerRunbook } from "./runbook/command.ts";
 import { registerScripts } from "./scripts/command.ts";
@@ -147,6 +148,7 @@ function registerDataCommands(program: Command, deps: ProgramDeps): void {
   registerBackup(program, deps);
   registerRestore(program, deps);
   registerRecover(program, deps);
+  registerRejoin(program, deps);
   registerSubtree(program, deps);
   registerMirror(program, deps);
   registerDoctor(program, deps);

@@ -1,6 +1,6 @@
 /**
- * The file in which `ensemble container` notes whether it last started its server alone. The data
- * does not always tell: its snapshot may be older than a change of the list of servers.
+ * The file in which `ensemble container` notes whether it last started its server alone. 0.2.0
+ * needs the epoch in it to start a single server again.
  */
 import { join } from "node:path";
 import { readTextIfExists } from "../system/files/index.ts";

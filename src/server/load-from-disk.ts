@@ -8,7 +8,7 @@ import type { MemoryBudget } from "./memory/index.ts";
 import type { ServerMetrics } from "./metrics/index.ts";
 import type { EnsembleView } from "./reconfig/index.ts";
 import { hasOtherVoters, historyBytesMax } from "./replica/create-peer.ts";
-import { loadStateOrQuarantine, type LoadOptions } from "./replica/load-state.ts";
+import { loadState, loadStateOrQuarantine, type LoadOptions } from "./replica/load-state.ts";
 import { settleVolume } from "./replica/volume.ts";
 import { warnOfKeptTtlNodes } from "./requests/ttl-node-warnings.ts";
 
@@ -36,7 +36,7 @@ export async function loadFromDisk(storage: Storage, metrics: ServerMetrics, con
   const isInitial = existsSync(dataFolder.fileOf(INITIALISE_NAME));
   const load = loadOptions(context, isInitial);
   const othersHaveIt = hasOtherVoters(config);
-  const loaded = await loadStateOrQuarantine(storage, { ...load, othersHaveIt });
+  let loaded = await loadStateOrQuarantine(storage, { ...load, othersHaveIt });
   if (!config.extendedTypesEnabled) warnOfKeptTtlNodes(loaded.tree, logger);
   metrics.loadMs.add(clock.monotonicMs() - metrics.startedAtMs);
   if (!loaded.isEmpty) metrics.loadedTxns.add(loaded.replayedCount);
@@ -44,12 +44,8 @@ export async function loadFromDisk(storage: Storage, metrics: ServerMetrics, con
   // another ensemble. The removal is durable, because a power failure could bring the file back.
   if (isInitial) await dataFolder.removeInOrder([INITIALISE_NAME]);
   const mayBeginEmpty = load.mayBeginEmpty && !storage.isQuarantined;
-  const volume = await settleVolume(
-    storage,
-    config,
-    { isEmpty: loaded.isEmpty, mayBeginEmpty },
-    logger,
-  );
+  const { volume, isCut } = await settleVolume(storage, config, { loaded, mayBeginEmpty }, logger);
+  if (isCut) loaded = await loadState(storage, load);
   if (config.autopurgeEnabled) {
     // Removes old files that were there before this start; later, a purge follows each snapshot.
     storage.purge().catch((error: unknown) => {

@@ -30,10 +30,25 @@ export interface Branch {
   readonly isSettled: boolean;
   /** Absent if the history began empty, or before 0.3.0. */
   readonly origin?: BranchOrigin | undefined;
+  /** Whether the disk has last served as the only voter. */
+  readonly isAlone?: boolean | undefined;
+  /** What an only voter goes back to, if it meets other voters and no client has written. */
+  readonly before?: Standing | undefined;
+}
+
+/** What a server tells others about its history. */
+export interface Standing {
+  readonly historyId?: string | undefined;
+  readonly branch?: Branch | undefined;
+  readonly currentEpoch: number;
+  /** -1 for an incomplete disk without data. */
+  readonly lastZxid: bigint;
+  /** The newest transaction that the server knows to be committed. */
+  readonly committedZxid?: bigint | undefined;
 }
 
 /** The number of replaced histories that a branch remembers. */
-export const REPLACES_MAX = 32;
+const REPLACES_MAX = 32;
 
 const FORMAT = 1;
 
@@ -51,23 +66,67 @@ export function joinReplaces(...ids: readonly (string | null | undefined)[]): st
   return [...new Set(ids.filter(isEnsembleId))].slice(-REPLACES_MAX);
 }
 
-export function branchToJson({ isSettled, origin }: Branch): object {
-  const zxid = origin === undefined ? undefined : formatHex(origin.zxid);
-  return { format: FORMAT, isSettled, origin: origin && { ...origin, zxid } };
+export function branchToJson({ isSettled, origin, isAlone, before }: Branch): object {
+  return {
+    ...{ format: FORMAT, isSettled, isAlone },
+    origin: origin && { ...origin, zxid: formatHex(origin.zxid) },
+    before: before && standingToJson(before),
+  };
+}
+
+export function formatStanding(standing: Standing): string {
+  return JSON.stringify(standingToJson(standing));
+}
+
+/** @throws WireError `bad-value` */
+export function parseStanding(text: string): Standing {
+  return standingFromJson(parseFields(text));
+}
+
+function standingToJson(standing: Standing): object {
+  const { historyId, branch, currentEpoch, lastZxid, committedZxid } = standing;
+  return {
+    ...{ historyId, currentEpoch, lastZxid: lastZxid < 0n ? null : formatHex(lastZxid) },
+    committedZxid: committedZxid === undefined ? undefined : formatHex(committedZxid),
+    branch: branch && branchToJson(branch),
+  };
+}
+
+function standingFromJson(value: unknown, isInner = false): Standing {
+  const { historyId, branch, currentEpoch, lastZxid, committedZxid } = fieldsOf(value);
+  if (!isEpoch(currentEpoch) || (historyId !== undefined && !isEnsembleId(historyId))) {
+    throw notBranch();
+  }
+  if (isInner && fieldsOf(branch)["before"] !== undefined) throw notBranch();
+  return {
+    currentEpoch,
+    lastZxid: lastZxid === null ? -1n : zxidFromJson(lastZxid),
+    ...(historyId !== undefined && { historyId }),
+    ...(branch !== undefined && { branch: branchFromJson(branch) }),
+    ...(committedZxid !== undefined && { committedZxid: zxidFromJson(committedZxid) }),
+  };
 }
 
 /** @throws WireError `bad-value` */
 export function branchFromJson(value: unknown): Branch {
-  const { format, isSettled, origin } = fieldsOf(value);
+  const { format, isSettled, origin, isAlone, before } = fieldsOf(value);
   if (format !== FORMAT || typeof isSettled !== "boolean") throw notBranch();
-  if (origin === undefined) return { isSettled };
-  const { cause: given, history, zxid, epoch, key, replaces } = fieldsOf(origin);
+  return {
+    isSettled,
+    ...(origin !== undefined && { origin: originFromJson(origin) }),
+    ...(isAlone === true && { isAlone }),
+    ...(before !== undefined && { before: standingFromJson(before, true) }),
+  };
+}
+
+function originFromJson(value: unknown): BranchOrigin {
+  const { cause: given, history, zxid, epoch, key, replaces } = fieldsOf(value);
   const cause = CAUSES.find((one) => one === given);
   const isFrom = history === null || isEnsembleId(history);
   const isList = Array.isArray(replaces) && replaces.length <= REPLACES_MAX;
   if (cause === undefined || !isFrom || !isEpoch(epoch) || !isEnsembleId(key)) throw notBranch();
   if (!isList || !replaces.every(isEnsembleId)) throw notBranch();
-  return { isSettled, origin: { cause, history, zxid: zxidFromJson(zxid), epoch, key, replaces } };
+  return { cause, history, zxid: zxidFromJson(zxid), epoch, key, replaces };
 }
 
 /** @throws WireError `bad-value` */
@@ -76,11 +135,11 @@ export function zxidFromJson(value: unknown): bigint {
   throw notBranch();
 }
 
-export function isEpoch(value: unknown): value is number {
+function isEpoch(value: unknown): value is number {
   return typeof value === "number" && value >= 0 && (value | 0) === value;
 }
 
-export function fieldsOf(value: unknown): Readonly<Record<string, unknown>> {
+function fieldsOf(value: unknown): Readonly<Record<string, unknown>> {
   return typeof value === "object" && value !== null ? { ...value } : {};
 }
 
@@ -93,6 +152,6 @@ export function parseFields(text: string): Readonly<Record<string, unknown>> {
   }
 }
 
-export function notBranch(): WireError {
+function notBranch(): WireError {
   return new WireError("bad-value", `Cannot decode branch: expected one of format ${FORMAT}`);
 }

@@ -180,8 +180,8 @@ export { OPEN_ACL_VIEW, type Operation } from "./operations.ts";
 export { copyData, dataLengthOf, encodeData, type EncodedData } from "./encoded-data.ts";
 export { decodeString } from "./recent-strings.ts";
 export { writeMultiHeader } from "./multi.ts";
-export { isEnsembleId, joinReplaces } from "./branch.ts";
-export type { Branch, BranchCause, BranchOrigin } from "./branch.ts";
+export { formatStanding, isEnsembleId, joinReplaces, parseStanding } from "./branch.ts";
+export type { Branch, BranchOrigin, Standing } from "./branch.ts";
 export {
   FENCED_MAX,
   FOREIGN_VOLUME_EXIT_CODE,

@@ -3,6 +3,7 @@
  * notification, which carries a vote, and the greeting, which opens a connection. Notifications are
  * sent in frames with an int32 length prefix.
  */
+import type { Standing } from "./branch.ts";
 import { JuteReader } from "./jute-reader.ts";
 import { JuteWriter } from "./jute-writer.ts";
 import { readExtensions, writeExtensions } from "./server-extensions.ts";
@@ -29,6 +30,8 @@ export interface Notification {
   readonly ensembleId?: string | undefined;
   /** Text of a later configuration in the sender's log. Only Ensemble servers send it. */
   readonly proposedConfig?: string | undefined;
+  /** The sender's own history. Only Ensemble servers send it, from 0.3.0 on. */
+  readonly standing?: Standing | undefined;
 }
 
 /** Largest notification accepted, in bytes. */
@@ -47,8 +50,8 @@ export function encodeNotification(notification: Notification): Buffer {
   writer.writeLong(notification.peerEpoch);
   writer.writeInt(2);
   writer.writeString(notification.config ?? "");
-  const { ensembleId, proposedConfig } = notification;
-  writeExtensions(writer, { ensembleId, proposedConfig });
+  const { ensembleId, proposedConfig, standing } = notification;
+  writeExtensions(writer, { ensembleId, proposedConfig, standing });
   return writer.takeCopy();
 }
 
@@ -66,11 +69,12 @@ export function decodeNotification(frame: Buffer): Notification {
   const version = reader.remaining >= 4 ? reader.readInt() : 0;
   const config = version >= 2 && reader.remaining >= 4 ? reader.readString() : null;
   const vote = { state: state as PeerState, leader, zxid, electionEpoch, peerEpoch, config };
-  const { ensembleId, proposedConfig } = readExtensions(reader);
+  const { ensembleId, proposedConfig, standing } = readExtensions(reader);
   return {
     ...vote,
     ...(ensembleId === undefined ? {} : { ensembleId }),
     ...(proposedConfig === undefined ? {} : { proposedConfig }),
+    ...(standing === undefined ? {} : { standing }),
   };
 }
 

@@ -8,7 +8,7 @@
  *     int  mask of the fields that follow and of the sender's features, see the bits below
  *     …    the fields of the bits that have one, in the order of the bits
  */
-import { isEnsembleId } from "./branch.ts";
+import { formatStanding, isEnsembleId, parseStanding, type Standing } from "./branch.ts";
 import type { JuteReader } from "./jute-reader.ts";
 import type { JuteWriter } from "./jute-writer.ts";
 import { FENCED_MAX } from "./volume-record.ts";
@@ -58,6 +58,8 @@ export interface ServerExtensions {
   readonly takesRuns?: boolean;
   /** Sent with a vote: the text of a configuration in the sender's log that is not in force. */
   readonly proposedConfig?: string | undefined;
+  /** The sender's own history, with its branch. Servers up to 0.2.0 send none. */
+  readonly standing?: Standing | undefined;
 }
 
 const MAGIC = 0x454e534d;
@@ -82,12 +84,14 @@ const COMPARES_TREES_BIT = 1024;
 const TAKES_RUNS_BIT = 2048;
 /** A string follows: the proposed configuration. */
 const PROPOSED_CONFIG_BIT = 4096;
+/** A string follows: the standing, as JSON. */
+const STANDING_BIT = 8192;
 
 /** Appends the extensions; writes nothing if there are none. */
 export function writeExtensions(writer: JuteWriter, extensions: ServerExtensions): void {
   const { knowsHandOver, takesProgress, ensembleId, history, frameBytesMax, wantsLog } = extensions;
   const { historyId, memoryLimits, incarnation, fenced, comparesTrees, takesRuns } = extensions;
-  const { proposedConfig } = extensions;
+  const { proposedConfig, standing } = extensions;
   const mask =
     (knowsHandOver === true ? KNOWS_HAND_OVER_BIT : 0) |
     (takesProgress === true ? TAKES_PROGRESS_BIT : 0) |
@@ -101,7 +105,8 @@ export function writeExtensions(writer: JuteWriter, extensions: ServerExtensions
     (fenced === undefined ? 0 : FENCED_BIT) |
     (comparesTrees === true ? COMPARES_TREES_BIT : 0) |
     (takesRuns === true ? TAKES_RUNS_BIT : 0) |
-    (proposedConfig === undefined ? 0 : PROPOSED_CONFIG_BIT);
+    (proposedConfig === undefined ? 0 : PROPOSED_CONFIG_BIT) |
+    (standing === undefined ? 0 : STANDING_BIT);
   if (mask === 0) return;
   writer.writeInt(MAGIC);
   writer.writeInt(mask);
@@ -119,6 +124,7 @@ export function writeExtensions(writer: JuteWriter, extensions: ServerExtensions
     for (const one of fenced) writer.writeString(one);
   }
   if (proposedConfig !== undefined) writer.writeString(proposedConfig);
+  if (standing !== undefined) writer.writeString(formatStanding(standing));
 }
 
 /**
@@ -137,6 +143,7 @@ export function readExtensions(reader: JuteReader): ServerExtensions {
   const incarnation = (mask & INCARNATION_BIT) === 0 ? undefined : readEnsembleId(reader);
   const fenced = (mask & FENCED_BIT) === 0 ? undefined : readFenced(reader);
   const proposedConfig = (mask & PROPOSED_CONFIG_BIT) === 0 ? null : reader.readString();
+  const standing = (mask & STANDING_BIT) === 0 ? null : reader.readString();
   return {
     knowsHandOver: (mask & KNOWS_HAND_OVER_BIT) !== 0,
     takesProgress: (mask & TAKES_PROGRESS_BIT) !== 0,
@@ -151,6 +158,7 @@ export function readExtensions(reader: JuteReader): ServerExtensions {
     ...((mask & COMPARES_TREES_BIT) === 0 ? {} : { comparesTrees: true }),
     ...((mask & TAKES_RUNS_BIT) === 0 ? {} : { takesRuns: true }),
     ...(proposedConfig === null ? {} : { proposedConfig }),
+    ...(standing === null ? {} : { standing: parseStanding(standing) }),
   };
 }
 

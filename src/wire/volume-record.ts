@@ -3,8 +3,16 @@
  * belongs to, and whether its data is complete. Only Ensemble uses the file; ZooKeeper neither
  * writes nor reads it. A disk without the file belongs to no named ensemble and is complete.
  */
-import { branchFromJson, branchToJson, isEnsembleId, parseFields, type Branch } from "./branch.ts";
+import {
+  branchFromJson,
+  branchToJson,
+  isEnsembleId,
+  parseFields,
+  zxidFromJson,
+  type Branch,
+} from "./branch.ts";
 import { WireError } from "./wire-error.ts";
+import { formatHex } from "./zxid.ts";
 
 /** The record of one disk. */
 export interface VolumeRecord {
@@ -27,6 +35,10 @@ export interface VolumeRecord {
   readonly historyId?: string | undefined;
   /** Absent if `historyId` keeps nobody out: up to 0.2.0, and under ZooKeeper leaders. */
   readonly branch?: Branch | undefined;
+  /** A transaction on the disk that is committed, as are all before it. It is saved now and then. */
+  readonly committedZxid?: bigint | undefined;
+  /** Whether a person has accepted the loss of this history, if a leader has another. */
+  readonly givesWay?: boolean | undefined;
   /** The incarnations that must never take part again, oldest first; absent if none. */
   readonly fenced?: readonly string[] | undefined;
 }
@@ -46,13 +58,16 @@ export function formatVolumeRecord(record: VolumeRecord): string {
   const { ensembleId, isIdSettled, isIncomplete, historyId, fenced } = record;
   const fields = { version: 1, ensembleId, isIdSettled, isIncomplete, historyId, fenced };
   const branch = record.branch && branchToJson(record.branch);
-  return `${JSON.stringify({ ...fields, branch })}\n`;
+  const { committedZxid: zxid, givesWay } = record;
+  const committedZxid = zxid === undefined ? undefined : formatHex(zxid);
+  return `${JSON.stringify({ ...fields, branch, committedZxid, givesWay })}\n`;
 }
 
 /** @throws WireError `bad-value` if the text is not a valid volume record. */
 export function parseVolumeRecord(text: string): VolumeRecord {
   const fields = parseFields(text);
   const { version, ensembleId, isIdSettled, isIncomplete, historyId, fenced, branch } = fields;
+  const { committedZxid, givesWay } = fields;
   const isId = ensembleId === null || isEnsembleId(ensembleId);
   const areFlags = typeof isIdSettled === "boolean" && typeof isIncomplete === "boolean";
   const isHistoryId = historyId === undefined || isEnsembleId(historyId);
@@ -67,6 +82,8 @@ export function parseVolumeRecord(text: string): VolumeRecord {
     ...(historyId !== undefined && { historyId }),
     ...(fenced !== undefined && { fenced }),
     ...(branch !== undefined && { branch: branchFromJson(branch) }),
+    ...(committedZxid !== undefined && { committedZxid: zxidFromJson(committedZxid) }),
+    ...(givesWay === true && { givesWay }),
   };
 }
 

@@ -1,6 +1,6 @@
 /** Creates the context of a starting peer from its options and its disk. */
 import { assert } from "../base/index.ts";
-import { plainVolume, runOf, zxidEpoch } from "../wire/index.ts";
+import { plainVolume, runOf, zxidEpoch, type Run } from "../wire/index.ts";
 import { Configurations } from "./configurations.ts";
 import { MasterRotation } from "./following/master-rotation.ts";
 import { FrameLimits } from "./frame-limits.ts";
@@ -14,7 +14,7 @@ import type { Outbox } from "./ready.ts";
 
 export function createContext(options: PeerOptions, outbox: Outbox): PeerContext {
   const { sid, timing, disk, logger } = options;
-  const volume = disk.volume ?? plainVolume;
+  const { committedZxid, ...volume } = disk.volume ?? plainVolume;
   assert(disk.lastZxid >= 0n || volume.isIncomplete, "only an incomplete disk may hold nothing");
   assert(disk.currentEpoch <= disk.acceptedEpoch, "an epoch is accepted before it is entered");
   assert(zxidEpoch(disk.lastZxid) <= disk.currentEpoch, "history does not run ahead of its epoch");
@@ -50,6 +50,9 @@ export function createContext(options: PeerOptions, outbox: Outbox): PeerContext
     acceptedEpoch: disk.acceptedEpoch,
     currentEpoch: disk.currentEpoch,
     volume,
+    committedZxid: volume.isIncomplete ? undefined : findCommitted(recent, committedZxid),
+    hasServed: false,
+    refused: undefined,
     newEnsembleId: options.newEnsembleId,
     newHistoryId: options.newHistoryId,
     rejection: undefined,
@@ -58,4 +61,11 @@ export function createContext(options: PeerOptions, outbox: Outbox): PeerContext
     renewals: new RenewalPace(),
     nowMs: 0,
   };
+}
+
+/** A leader proposes only when all before its epoch is committed. */
+function findCommitted(recent: readonly Run[], saved: bigint | undefined): bigint | undefined {
+  const epoch = zxidEpoch(recent.at(-1)?.last ?? 0n);
+  const earlier = recent.findLast(({ last }) => zxidEpoch(last) < epoch)?.last;
+  return earlier !== undefined && earlier > (saved ?? 0n) ? earlier : saved;
 }

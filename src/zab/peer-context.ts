@@ -3,6 +3,7 @@
  * The peer owns it; the current role (election, leader, learner) works on it.
  */
 import { assert, type Logger } from "../base/index.ts";
+import { zxidCounter } from "../wire/index.ts";
 import type { Ineligibility, LinkPacket, Run, VolumeRecord } from "../wire/index.ts";
 import type { Configurations } from "./configurations.ts";
 import type { Candidate } from "./election/vote.ts";
@@ -44,6 +45,12 @@ export interface PeerContext {
   currentEpoch: number;
   /** The disk's record about itself, even if it is not durable yet. */
   volume: VolumeRecord;
+  /** The newest transaction that is known to be committed, as of the end of the last service. */
+  committedZxid: bigint | undefined;
+  /** Whether this server is or was in service in its present role. */
+  hasServed: boolean;
+  /** A leader that lacked committed transactions, and is no candidate for a while. */
+  refused: { readonly leader: bigint; readonly untilMs: number } | undefined;
   readonly newEnsembleId: string | undefined;
   readonly newHistoryId: string | undefined;
   /** Why the last leader found cannot be followed, if this will not pass by itself. */
@@ -61,10 +68,10 @@ export interface PeerContext {
 /** Why a server does not follow the leader that it found. */
 export interface Rejection {
   /**
-   * The server's disk belongs to another ensemble, its history is later than the leader's, or
-   * another server has its place.
+   * The server's disk belongs to another ensemble or branch, its history is later than the
+   * leader's or has commits that the leader lacks, or another server has its place.
    */
-  readonly code: "wrong-ensemble" | "later-history" | "fenced";
+  readonly code: "wrong-ensemble" | "other-branch" | "later-history" | "lost-writes" | "fenced";
   readonly reason: string;
 }
 
@@ -136,10 +143,14 @@ export function saveVolume(context: PeerContext, changes: Partial<VolumeRecord>)
 /**
  * Gives up the whole history, as if the disk were lost. The vote goes first, so that a crash leaves
  * no voter without its history. The accepted epoch stays.
+ *
+ * @param reason why a history is given up that is not damaged.
  */
-export function discardHistory(context: PeerContext): void {
+export function discardHistory(context: PeerContext, reason?: string): void {
   saveVolume(context, { isIncomplete: true });
-  startDiskOp(context, { seq: context.outbox.nextSeq(), kind: "discard", zxid: -1n });
+  const why = reason === undefined ? {} : { reason };
+  startDiskOp(context, { seq: context.outbox.nextSeq(), kind: "discard", zxid: -1n, ...why });
+  context.committedZxid = undefined;
   context.history.reset(-1n);
   context.currentEpoch = 0;
 }
@@ -151,8 +162,22 @@ export function hasVote({ voters, sid, volume }: PeerContext): boolean {
 
 /** Whether this server can lead: it has a vote, and learners can reach it unless it needs none. */
 export function canLead(context: PeerContext): boolean {
-  const { isReachable, voters, sid } = context;
-  return hasVote(context) && (isReachable || voters.isQuorum(voters.bit(sid), "election"));
+  return hasVote(context) && (context.isReachable || isSoleVoter(context));
+}
+
+/** Whether this server is a quorum by itself. */
+export function isSoleVoter({ voters, sid }: PeerContext): boolean {
+  return voters.isQuorum(voters.bit(sid), "election");
+}
+
+/** Returns the newest transaction that this server knows to be committed. */
+export function knownCommitted({
+  hasServed,
+  history,
+  committedZxid,
+}: PeerContext): bigint | undefined {
+  // A zxid with counter 0 stands for no transaction.
+  return hasServed && zxidCounter(history.last) !== 0 ? history.last : committedZxid;
 }
 
 /** Whether this server gets only committed transactions, and acknowledges none. */
@@ -183,6 +208,7 @@ export function announceService(
   leader: bigint,
 ): void {
   context.rejection = undefined;
+  context.hasServed = true;
   context.configs.forgetHeard();
   const { events } = context.outbox.pending;
   events.push({ kind: "role", role, serving: true, epoch, leader, isHandOver: false });

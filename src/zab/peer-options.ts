@@ -114,6 +114,9 @@ export interface PeerOptions {
   readonly epochFloor?: (() => number) | undefined;
   /** Identity of a new ensemble whose first leader is this server. @default none */
   readonly newEnsembleId?: string | undefined;
-  /** Identity for a history that has none when this server leads. @default none */
+  /**
+   * Identity for a history that has none when this server leads. Without it, the peer tells no
+   * branch, like a ZooKeeper server. @default none
+   */
   readonly newHistoryId?: string | undefined;
 }

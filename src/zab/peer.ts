@@ -9,7 +9,8 @@
  */
 import { assert } from "../base/index.ts";
 import { PeerState, QuorumConfigError, WireError } from "../wire/index.ts";
-import type { MemoryLimit, LinkPacket, Notification } from "../wire/index.ts";
+import type { MemoryLimit, LinkPacket, Notification, Standing } from "../wire/index.ts";
+import { settleHistory, standingOf } from "./branches/naming.ts";
 import { createContext } from "./create-context.ts";
 import { DiskOps } from "./disk-ops.ts";
 import { RoleSearch } from "./election/role-search.ts";
@@ -22,7 +23,7 @@ import type { Learner } from "./leading/learner-table.ts";
 import type { ObserverMaster } from "./leading/observer-master.ts";
 import type { SyncOrigin } from "./leading/sync-queue.ts";
 import { parseMembership, type Membership } from "./membership.ts";
-import { deliver, discardHistory } from "./peer-context.ts";
+import { deliver, discardHistory, knownCommitted } from "./peer-context.ts";
 import type { PeerContext, Rejection, Successor } from "./peer-context.ts";
 import type { PeerOptions } from "./peer-options.ts";
 import { Outbox, type LinkId, type LogPlace, type Ready, type Role } from "./ready.ts";
@@ -63,7 +64,15 @@ export class Peer {
 
   /** Why the last leader found cannot be followed, if somebody has to intervene. */
   get rejection(): Rejection | undefined {
-    return this.#context.rejection;
+    const { rejection } = this.#context;
+    return this.#role === undefined && !this.#isFenced()
+      ? (this.#search.rejection ?? rejection)
+      : rejection;
+  }
+
+  /** This server's history, with its branch. */
+  get standing(): Standing {
+    return { ...standingOf(this.#context), committedZxid: knownCommitted(this.#context) };
   }
 
   /** The incarnations that this server keeps out, as far as that is durable. */
@@ -334,6 +343,9 @@ export class Peer {
   #settle(): void {
     this.#diskOps.record(this.#role);
     if (this.#enforced !== this.#context.volume.fenced) this.#enforceFences();
+    // A reconfiguration may have given an only voter company.
+    if (this.#context.volume.branch?.isAlone === true && this.isServing)
+      settleHistory(this.#context);
     const { endReason, successor } = this.#role ?? {};
     if (endReason !== undefined) {
       this.#leaveRole(endReason);
@@ -341,6 +353,8 @@ export class Peer {
       this.#leaveRole("The leader hands over", successor);
     }
     if (this.#role === undefined && !this.#isFenced()) {
+      if (this.#diskOps.length === 0) this.#search.giveWay();
+      this.#diskOps.record(undefined);
       const next = this.#search.advance(this.#diskOps.length === 0);
       if (next !== undefined) this.#enterRole(next);
     }
@@ -386,6 +400,8 @@ export class Peer {
     // A snapshot taken now would contain the undecided transactions.
     this.#outbox.dropSnapshots();
     const undecided = role.undecided();
+    this.#context.committedZxid = knownCommitted(this.#context);
+    this.#context.hasServed = false;
     this.#search.prepare(role.designated, successor);
     this.#role = undefined;
     this.#vote = undefined;

@@ -57,8 +57,11 @@ export type DiskOp =
       readonly link: LinkId;
       readonly zxid: bigint;
     }
-  /** Set history and current epoch aside, and empty the state. Answer with `replaced` and -1. */
-  | { readonly seq: number; readonly kind: "discard"; readonly zxid: -1n }
+  /**
+   * Set history and current epoch aside, and empty the state. Answer with `replaced` and -1. With a
+   * `reason`, the history is not damaged, but given up.
+   */
+  | { readonly seq: number; readonly kind: "discard"; readonly zxid: -1n; readonly reason?: string }
   | { readonly seq: number; readonly kind: "accepted-epoch"; readonly epoch: number }
   | { readonly seq: number; readonly kind: "current-epoch"; readonly epoch: number }
   /** Save the disk's record about itself. */
@@ -121,7 +124,7 @@ export type Role = "looking" | "following" | "leading" | "observing";
  *   later; a stranger is not.
  * - `duplicate`: it has the id of another server that is healthy.
  * - `archiver`: a joiner that says that it is an archiver.
- * - `foreign`: it belongs to another ensemble.
+ * - `foreign`: it belongs to another ensemble, or to another branch.
  * - `fenced`: it was replaced by another server of its id.
  * - `absurd-epoch`: its accepted epoch is so high that the ensemble would run out of epochs.
  */

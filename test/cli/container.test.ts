@@ -6,9 +6,7 @@ import type { ImageName } from "../../src/container/image.ts";
 import { prepareContainer } from "../../src/container/prepare.ts";
 import { loadLaunched } from "../../src/cli/server/load-launched.ts";
 import { loadServerConfig } from "../../src/config/index.ts";
-import { SnapshotFileEncoder } from "../../src/storage/index.ts";
 import { lockFolder } from "../../src/system/files/index.ts";
-import { encodeSnapshotBody } from "../../src/wire/index.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 
 type Texts = Record<string, string>;
@@ -251,107 +249,11 @@ test("the only server does not start without its log, unless the user accepts th
 });
 
 describe("running alone", () => {
-  const REFUSED = /^Cannot start: this server would run alone.*ENSEMBLE_RUN_ALONE=true/u;
-  const MEMBERS = `${THREE.replaceAll(" ", "\n")}\nversion=0`;
-  const ITSELF = "server.1=zk1:2888:3888;2181";
-
-  /** The folders of a server in `epoch`, whose snapshot has `members` in its config node. */
-  function used(members: string, epoch: number, restoredZxid = 0n) {
-    const made = container({ "data/myid": "1", "datalog/version-2/none": "" });
-    const enter = (next: number): void => {
-      for (const name of ["accepted", "current"])
-        made.put(`data/version-2/${name}Epoch`, `${next}`);
-    };
-    enter(epoch);
-    const times = { czxid: 0n, mzxid: restoredZxid, pzxid: 0n, ctimeMs: 0, mtimeMs: 0 };
-    const stat = { ...times, version: 0, cversion: 0, aversion: 0, ephemeralOwner: 0n };
-    const nodes = ["", "/zookeeper", "/zookeeper/config"].map((path) => {
-      return {
-        path,
-        data: Buffer.from(path.endsWith("config") ? members : ""),
-        aclIndex: -1,
-        stat,
-      };
-    });
-    const source = { sessions: () => [], acls: () => [], nodes: () => nodes };
-    const encoder = new SnapshotFileEncoder();
-    const parts = [
-      encoder.header(),
-      ...Array.from(encodeSnapshotBody(source), (chunk) => encoder.body(chunk)),
-    ];
-    const file = join(made.root, `data/version-2/snapshot.${restoredZxid.toString(16)}`);
-    writeFileSync(file, Buffer.concat([...parts, encoder.trailer(null, null)]));
-    return { ...made, enter };
-  }
-
-  test.each<Texts>([
-    {},
-    { ZOO_SERVERS: "" },
-    { ZOO_SERVERS: ITSELF },
-    { ZOO_SERVERS: ITSELF, ZOO_STANDALONE_ENABLED: "false" },
-  ])("with %o is refused on a member's data, and nothing is written", async (env) => {
-    const { root, prepare } = used(MEMBERS, 2);
-    await expect(prepare(env)).rejects.toThrow(REFUSED);
-    expect(["conf", "data/last-start"].filter((name) => existsSync(join(root, name)))).toEqual([]);
-  });
-
-  test("needs consent once, and again after the server was a member", async () => {
-    const { prepare, enter } = used(MEMBERS, 2);
-    await prepare({ ENSEMBLE_RUN_ALONE: "true" });
-    enter(3);
-    await prepare({});
-    enter(4);
-    await prepare({ ZOO_SERVERS: THREE });
-    enter(5);
-    await expect(prepare({})).rejects.toThrow("it names the servers 1, 2, 3");
-  });
-
-  test("is refused after a single server has joined others, not after it only tried", async () => {
-    const { prepare, enter } = used("", 1);
-    await prepare({});
-    enter(2);
-    await prepare({ ZOO_SERVERS: THREE });
-    await prepare({});
-    await prepare({ ZOO_SERVERS: THREE });
-    enter(3);
-    await expect(prepare({})).rejects.toThrow("its last start had a list of them");
-  });
-
-  test("is refused after a standalone ZooKeeper has joined others", async () => {
-    const { put, prepare } = used("", 1);
-    put("datalog/version-2/log.1", "");
-    await expect(prepare({})).rejects.toThrow("ZooKeeper has written its epoch files");
-    put(
-      "data/version-2/volume.json",
-      '{"version":1,"ensembleId":null,"isIdSettled":false,"isIncomplete":false}',
-    );
-    expect((await prepare({})).config.replicated).toBe(false);
-  });
-
-  test.each([
-    ["a standalone server", "", 7, 0n],
-    ["the only voter", `${ITSELF}\nversion=0`, 7, 0n],
-    ["a member that never had a quorum", MEMBERS, 0, 0n],
-    ["a restore", MEMBERS, 5000, 5000n << 32n],
-    ["a restore that has served", MEMBERS, 5001, 5000n << 32n],
-  ])("is right on the data of %s", async (_, members, epoch, zxid) => {
-    expect((await used(members, epoch, zxid).prepare({})).config.replicated).toBe(false);
-  });
-
   test("is right on the data of a released standalone server", async () => {
     const { root, prepare } = container();
     const stored = "test/fixtures/releases/6fe87c7/stored/server-folder/server";
     cpSync(stored, join(root, "bitnami/zookeeper/data"), { recursive: true });
     expect((await prepare({})).like).toBe("bitnami/zookeeper");
-  });
-
-  test("is evaluated by the members after a reconfiguration", async () => {
-    const { put, prepare } = used("", 2);
-    put("data/version-2/activeConfig", `${MEMBERS}100000002`);
-    await prepare({ ZOO_SERVERS: ITSELF, ZOO_STANDALONE_ENABLED: "false" });
-    await expect(prepare({})).rejects.toThrow(REFUSED);
-    put("data/version-2/activeConfig", `${ITSELF}\nversion=200000002`);
-    expect((await prepare({})).config.replicated).toBe(false);
   });
 
   test("is refused if the user's file lacks the servers of the variable", async () => {

@@ -6,7 +6,6 @@
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { prepareContainer } from "../../src/container/prepare.ts";
 import { Workload } from "../integration/support/workload.ts";
 import { findViolations } from "../integration/support/write-history.ts";
 import { expectSameTrees } from "../support/checks/mixed-use.ts";
@@ -126,8 +125,6 @@ await describeWithPeers("A change of the image", [installApacheZooKeeper], () =>
         for (const folder of program === "ensemble" ? shape.lost : []) {
           rmSync(join(rootOf(id), folder), { recursive: true, force: true });
         }
-        const alone = prepareContainer({}, { root: rootOf(id) });
-        await expect(alone).rejects.toThrow("this server would run alone");
         await group.start(program, id);
         await group.whenServing();
         await load.progress(20);

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
+import { isEnsembleId } from "../../src/wire/branch.ts";
 import {
   formatVolumeRecord,
-  isEnsembleId,
   parseVolumeRecord,
   plainVolume,
 } from "../../src/wire/volume-record.ts";

@@ -1,6 +1,6 @@
-/** The identity of a history: leaders give it, learners adopt it, and it keeps nobody out. */
+/** The identity of a history: leaders give it, and learners adopt it. */
 import { expect, test } from "vitest";
-import { ScriptedPeer, electedLeader, z } from "./scripted-peer.ts";
+import { ScriptedPeer, electedLeader, learnerInfo, z } from "./scripted-peer.ts";
 import {
   decodeLeaderInfo,
   encodeLeaderInfo,
@@ -20,13 +20,15 @@ function learnerOf(historyId: string | undefined): ScriptedPeer {
 
 test("a leader names a history that has no name, also an old one", () => {
   const peer = electedLeader({ newHistoryId: "new", ...used });
-  expect(peer.disk).toEqual(["volume whole, unsettled id none"]);
+  peer.accepted(2).receive(2, "followerInfo", z(1, 0), learnerInfo(1));
+  expect(peer.disk).toEqual(["volume whole, unsettled id none", "accepted-epoch 2"]);
   expect([peer.peer.historyId, peer.peer.ensembleId]).toEqual(["new", null]);
 });
 
 test("a leader keeps the name that its disk has", () => {
   const peer = electedLeader({ newHistoryId: "new", volume: { historyId: "old" }, ...used });
-  expect(peer.disk).toEqual([]);
+  peer.accepted(2).receive(2, "followerInfo", z(1, 0), learnerInfo(1));
+  expect(peer.disk).toEqual(["accepted-epoch 2"]);
   expect(peer.peer.historyId).toBe("old");
 });
 

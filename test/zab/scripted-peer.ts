@@ -22,7 +22,13 @@ import {
   writeLearnerInfo,
   writeTxn,
 } from "../../src/wire/index.ts";
-import type { LinkPacket, Run, ServerExtensions, VolumeRecord } from "../../src/wire/index.ts";
+import type {
+  LinkPacket,
+  Run,
+  ServerExtensions,
+  Standing,
+  VolumeRecord,
+} from "../../src/wire/index.ts";
 import { DigestRequest, Peer, defaultTiming, membershipOf } from "../../src/zab/index.ts";
 import type { DiskOp, LinkId, PeerOptions, Ready, Send } from "../../src/zab/index.ts";
 
@@ -77,6 +83,7 @@ export interface ScriptedVote {
   readonly config?: string;
   readonly proposedConfig?: string;
   readonly ensembleId?: string;
+  readonly standing?: Standing;
 }
 
 /** Returns the zxid of the n-th transaction of an epoch. */
@@ -137,7 +144,7 @@ export class ScriptedPeer {
 
   vote(from: number, vote: ScriptedVote): this {
     const { leader, zxid = 0n, epoch = 0, round = 1, state = PeerState.looking } = vote;
-    const { config = null, proposedConfig, ensembleId } = vote;
+    const { config = null, proposedConfig, ensembleId, standing } = vote;
     return this.#step(() =>
       this.peer.receiveNotification(BigInt(from), {
         state,
@@ -148,6 +155,7 @@ export class ScriptedPeer {
         config,
         proposedConfig,
         ensembleId,
+        standing,
       }),
     );
   }
@@ -475,6 +483,7 @@ export function join(
     knowsHandOver?: boolean;
     comparesTrees?: boolean;
     history?: ServerExtensions["history"];
+    standing?: Standing;
     configVersion?: bigint;
   } = {},
 ): ScriptedPeer {

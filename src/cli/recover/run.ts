@@ -27,8 +27,8 @@ function formatRecovery(report: RecoveryReport): string[] {
     `${zxidEpoch(lastZxid)}), which servers ${others} may have had and this one not, and the`,
     "sessions opened since. What this server has logged last may never have been acknowledged.",
     "If another disk can be saved, run this command on it as well, and go on with the one of",
-    "the highest lastZxid. The other servers must never start with their old disks again: two",
-    "of them would be an ensemble of their own.",
+    "the highest lastZxid. Stop the other servers first: two of them with their old disks and",
+    "their old configuration would be an ensemble of their own.",
     ...(written === null ? [] : formatWritten(server, written)),
   ];
 }
@@ -37,9 +37,10 @@ function formatWritten(server: string, { file, backup, membership }: Written): s
   return [
     "",
     `Written: ${file}, which was ${backup}`,
-    `Server ${server} is the only voter now, and will lead when it is started. Start the`,
-    "others with empty disks, ensemble.bootstrap=explicit, standaloneEnabled=false and these",
-    "lines, as observers at first:",
+    `Server ${server} is the only voter now, and will lead when it is started. On each other`,
+    "server that still has data, run 'ensemble rejoin zoo.cfg --accept-data-loss'. Then start the",
+    "others with ensemble.bootstrap=explicit, standaloneEnabled=false and these lines, as observers",
+    "at first:",
     "",
     ...membership,
   ];

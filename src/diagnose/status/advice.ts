@@ -1,9 +1,10 @@
 /** The sentences below the table of `status`: what is unknown, and what to do next. No I/O. */
+import { adviseOnBranches } from "./branches.ts";
 import { isListWhole, isStandalone } from "./conclude.ts";
 import { adviseOnRoom } from "./data-room.ts";
 import { reportOf, type Observation } from "./gather-status.ts";
 import { stepForAlert } from "./member-alerts.ts";
-import { isFault, isTurnedAway, rankOf, stepFor, type Problem } from "./problems.ts";
+import { isFault, isTurnedAway, needsChoice, rankOf, stepFor, type Problem } from "./problems.ts";
 import type { MemberStatus, Status } from "./status-result.ts";
 
 /** These follow from a lack of quorum, which has its cause in the other members. */
@@ -19,7 +20,15 @@ export function adviseOn(known: Known, observation: Observation, doctor: string)
   const isCause = state !== "well" && members.some(({ problem }) => problem !== null);
   // A lone server cannot tell whether the others are down, or cut off from it.
   const areOthersUnknown = !isListWhole(observation) && state !== "well";
-  const steps = [...adviseOnMembers(known, areOthersUnknown), ...adviseOnAlerts(known)];
+  const odd = members.flatMap((member, index) =>
+    needsChoice(member.problem) ? [[observation.probes[index]!, nameOf(member)] as const] : [],
+  );
+  // Nobody should give up data while a server is missing that could complete a quorum.
+  const steps = [
+    ...adviseOnMembers(known, areOthersUnknown),
+    ...adviseOnBranches(new Map(odd), observation),
+    ...adviseOnAlerts(known),
+  ];
   if (areOthersUnknown)
     return state === "unknown" && !isTurnedAway(members)
       ? [NAME_ALL, ...steps]
@@ -52,9 +61,9 @@ function adviseOnMembers({ members }: Known, areOthersUnknown: boolean): string[
     .sort((left, right) => rankOf(left.problem) - rankOf(right.problem));
   const hasLeader = members.some(({ role }) => role === "leader" || role === "standalone");
   const causes = troubled.filter(({ problem }) => hasLeader || !effects.has(problem));
-  return (causes.length > 0 || areOthersUnknown ? causes : troubled).map((member) =>
-    stepFor(member.problem, nameOf(member)),
-  );
+  return (causes.length > 0 || areOthersUnknown ? causes : troubled)
+    .filter(({ problem }) => !needsChoice(problem))
+    .map((member) => stepFor(member.problem, nameOf(member)));
 }
 
 /** Returns a sentence for each kind of gap in the table. */

@@ -1,7 +1,7 @@
 /** Decides on the state of an ensemble. What cannot be seen from here is never down, nor well. */
 import type { Mode } from "../../admin/index.ts";
 import { reportOf, type Observation, type Probe } from "./gather-status.ts";
-import { describeProblem, isTurnedAway } from "./problems.ts";
+import { describeProblem, isTurnedAway, needsChoice } from "./problems.ts";
 import type { MemberAlert, MemberStatus, Status } from "./status-result.ts";
 
 export interface Findings extends Pick<Status, "voters" | "inSync" | "mayFail" | "dataRoom"> {
@@ -82,6 +82,9 @@ function concludeByMembers(findings: Findings): Conclusion | null {
   }
   if (hasRole(members, "leader") && has("staleLeader")) {
     return ["degraded", "serves, but two servers claim to lead"];
+  }
+  if (members.some(({ problem }) => needsChoice(problem))) {
+    return ["degraded", `serves, but its servers have different histories: ${shareOf(findings)}`];
   }
   if (has("otherData")) return ["degraded", "serves, but its servers have different data"];
   const isListKnown = observation.config !== null || isStandalone(observation);

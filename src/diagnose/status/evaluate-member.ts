@@ -1,6 +1,13 @@
 /** Decides what is wrong with one member, and whether a quorum can count on it. No I/O. */
 import { numberOf, type ServerReport } from "../../admin/index.ts";
-import { leaderOf, reportOf, type Probe, type Observation } from "./gather-status.ts";
+import { describeHistory, isOnOtherBranch } from "./branches.ts";
+import {
+  hasLeftVoters,
+  leaderOf,
+  reportOf,
+  type Probe,
+  type Observation,
+} from "./gather-status.ts";
 import { concernsOf } from "./member-alerts.ts";
 import { isRefusal, problemOfCause, problemOfFault, rankOf, type Problem } from "./problems.ts";
 
@@ -59,6 +66,8 @@ function evaluateReport(probe: Probe, report: ServerReport, observation: Observa
   const { id } = probe.member;
   const isListed = [...(config?.servers.keys() ?? [])].some((sid) => Number(sid) === id);
   if (config !== null && id !== null && !isListed) return out("notMember");
+  const isOdd = cause?.problem !== "wrongEnsemble" && isOnOtherBranch(probe, observation);
+  if (isOdd || cause?.problem === "otherBranch") return out("otherBranch", describeHistory(probe));
   if (report.mode === "read-only") return out("readOnly");
   if (cause?.problem === "portTaken" && id !== null && report.id !== id) {
     return out("wrongId", `It has the id ${report.id ?? "none"}. ${cause.message}`);
@@ -87,6 +96,7 @@ function isForeign(probe: Probe, { probes, config }: Observation): boolean {
   const [own, main] = [reportOf(probe), reportOf(leaderOf(probes) ?? serving[0])];
   if (own === undefined || main === undefined) return false;
   if (own.mode === "standalone") return config !== null || own !== main;
+  if (own.mode === "leader" && own !== main && hasLeftVoters(probe)) return true;
   return own.ensembleId !== null && main.ensembleId !== null && own.ensembleId !== main.ensembleId;
 }
 

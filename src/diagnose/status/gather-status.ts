@@ -109,7 +109,17 @@ export function leaderOf(probes: readonly Probe[]): Probe | undefined {
   const zxidOf = (probe: Probe): bigint => reportOf(probe)?.zxid ?? 0n;
   return probes
     .filter((probe) => reportOf(probe)?.mode === "leader" && probe.member.isForeign !== true)
-    .sort((left, right) => Number(zxidOf(right) - zxidOf(left)))[0];
+    .sort(
+      (left, right) =>
+        Number(hasLeftVoters(left)) - Number(hasLeftVoters(right)) ||
+        Number(zxidOf(right) - zxidOf(left)),
+    )[0];
+}
+
+/** Whether a member was started without the voters of its disk, and still has none. */
+export function hasLeftVoters(probe: Probe): boolean {
+  const branch = reportOf(probe)?.standing?.branch;
+  return branch?.isAlone === true && branch.origin?.cause === "alone";
 }
 
 /**

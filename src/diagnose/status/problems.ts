@@ -6,6 +6,9 @@ type Wording = readonly [state: string, step: (who: string) => string];
 
 const readLog = (who: string): string => `wait for ${who}; if this lasts, read its log`;
 
+const chooseHistory = (who: string): string =>
+  `choose between the data of ${who} and that of the others: 'ensemble status' has the commands`;
+
 const fixOf = (alert: AlertName) => (who: string) => `look at ${who}: ${describeFix(alert)}`;
 
 /** In the order in which to deal with them: causes come before their effects. */
@@ -18,12 +21,9 @@ const wordings = {
     "foreign disk",
     (who) => `give ${who} its own data folder back, or start it with an empty one`,
   ],
-  laterHistory: [
-    "later history",
-    (who) =>
-      `stop ${who} now, because it can win the next election, and its files may be another ` +
-      "ensemble's: see 'ensemble docs operate/recovery#a-server-reports-later-history'",
-  ],
+  otherBranch: ["other branch", chooseHistory],
+  lostWrites: ["has more writes", chooseHistory],
+  laterHistory: ["later history", chooseHistory],
   tooFewWholeDisks: [
     "too few disks",
     (who) => `bring the lost disks back, or run 'ensemble recover zoo.cfg' on ${who}`,
@@ -121,6 +121,11 @@ const FAULTS: ReadonlyMap<string, Problem> = new Map<AlertName, Problem>([
   ["EnsembleCertificateExpires", "certificateExpired"],
   ["EnsembleCrlExpires", "crlExpired"],
 ]);
+
+/** Whether a member stays out until a person has chosen between two histories. */
+export function needsChoice(problem: Problem | null): boolean {
+  return problem !== null && wordings[problem][1] === chooseHistory;
+}
 
 export function problemOfFault(alert: string): Problem {
   return FAULTS.get(alert) ?? "fault";

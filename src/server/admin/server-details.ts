@@ -4,7 +4,13 @@
  * stays ZooKeeper's, and ZooKeeper ignores the second word.
  */
 import { CONFIG_PATH, isAllowed } from "../../tree/index.ts";
-import { Perms, formatHex, formatQuorumConfig, parentPath } from "../../wire/index.ts";
+import {
+  Perms,
+  formatHex,
+  formatQuorumConfig,
+  formatStanding,
+  parentPath,
+} from "../../wire/index.ts";
 import type { ClientConnection } from "../clients/client-connection.ts";
 import type { ReadinessCause } from "./readiness.ts";
 import type { ServerFacts } from "./server-facts.ts";
@@ -31,6 +37,7 @@ export function formatDetails(
     `Feeds: ${parts?.clients.feeds.count ?? 0}`,
     ...(ensembleId === null ? [] : [`Ensemble id: ${ensembleId}`]),
     ...(historyId === null ? [] : [`History id: ${historyId}`]),
+    ...(parts === undefined ? [] : [`Branch: ${formatStanding(parts.replica.peer.standing)}`]),
     ...(adminPort === null ? [] : [`Admin port: ${adminPort} ${scheme}`]),
     ...(facts.tls.admin?.settings.takesPlain === false ? ["Admin HTTPS: required"] : []),
     ...causes.map(({ code, message }) => `Cause: ${code}: ${message.replaceAll("\n", " ")}`),

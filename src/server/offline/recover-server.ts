@@ -2,22 +2,18 @@
  * Makes a stopped server the only voter of its ensemble. The data stays unchanged, and the old
  * configuration is kept. A single rename puts the new configuration in force.
  */
+import { randomUUID } from "node:crypto";
 import { resolve } from "node:path";
 import { statSync } from "node:fs";
 import { EnsembleError, type Logger } from "../../base/index.ts";
-import {
-  loadServerConfig,
-  recoveredMainFile,
-  recoveredMembership,
-  recoveredVersion,
-  loadMeantConfig,
-} from "../../config/index.ts";
-import type { ServerConfig, Survivor } from "../../config/index.ts";
-import { Storage, readServerKeys, verifyFolders, volumeFileOf } from "../../storage/index.ts";
-import type { DiskKeys } from "../../storage/index.ts";
+import { recoveredMainFile, recoveredMembership, recoveredVersion } from "../../config/index.ts";
+import type { Survivor } from "../../config/index.ts";
+import { verifyFolders } from "../../storage/index.ts";
 import { readUserBytes, writeAtomically } from "../../system/files/index.ts";
 import { TreeRecovery } from "../../tree/index.ts";
-import { formatVolumeRecord } from "../../wire/index.ts";
+import { zxidEpoch } from "../../wire/index.ts";
+import { recoveredVolume } from "../../zab/index.ts";
+import { withStoppedMember, type StoppedMember } from "./stopped-member.ts";
 
 /** Server ids are decimal text, as in a configuration. */
 export interface RecoveryReport {
@@ -52,31 +48,16 @@ export async function recoverServer(
   isAccepted: boolean,
   logger: Logger,
 ): Promise<RecoveryReport> {
-  const config = loadMeantConfig(file, loadServerConfig);
-  if (!config.replicated || config.myId === null) {
-    throw new EnsembleError("refused", `Cannot recover ${file}: it has no quorum to lose`);
-  }
-  // The storage stays open to the end, so that nobody can start the server in the meantime.
-  const keys = readServerKeys(config.diskEncryption);
-  const storage = await Storage.open({ ...storageOptions(config, logger), keys });
-  try {
-    const { survivor, state } = await examine(storage, config, config.myId, { logger, keys });
-    if (isAccepted) await forgetHistoryId(storage, config);
-    return { ...state, written: isAccepted ? writeConfig(file, survivor) : null };
-  } finally {
-    await storage.close();
-  }
-}
-
-function storageOptions(config: ServerConfig, logger: Logger) {
-  const { dataDir, dataLogDir } = config;
-  const unused = { preAllocBytes: 0, snapRetainCount: 1, trustEmpty: false, forceSync: true };
-  return { dataDir, dataLogDir, logger, createFolders: false, ...unused };
-}
-
-interface Examiner {
-  readonly logger: Logger;
-  readonly keys: DiskKeys;
+  return withStoppedMember(file, "recover", logger, async (member) => {
+    const { survivor, state } = await examine(member);
+    if (!isAccepted) return { ...state, written: null };
+    const epoch = zxidEpoch(recoveredVersion(survivor));
+    const branch = { name: randomUUID(), zxid: survivor.lastZxid, epoch };
+    // The configuration comes first: if it cannot be written, the disk must stay a member's.
+    const written = writeConfig(file, survivor);
+    member.saveVolume(recoveredVolume(member.volume, branch));
+    return { ...state, written };
+  });
 }
 
 /**
@@ -84,18 +65,21 @@ interface Examiner {
  *
  * @throws EnsembleError when the server's disk is empty or incomplete.
  */
-async function examine(
-  storage: Storage,
-  config: ServerConfig,
-  sid: bigint,
-  { logger, keys }: Examiner,
-): Promise<{ readonly survivor: Survivor; readonly state: Omit<RecoveryReport, "written"> }> {
+async function examine({
+  config,
+  sid,
+  volume,
+  logger,
+  keys,
+}: StoppedMember): Promise<{
+  readonly survivor: Survivor;
+  readonly state: Omit<RecoveryReport, "written">;
+}> {
   const target = new TreeRecovery();
   const { dataDir, dataLogDir, servers, configVersion } = config;
   const found = await verifyFolders({ dataDir, dataLogDir, logger, keys }, target);
-  const volume = await storage.readVolume();
   const isEmpty = found.snapshotZxid < 0n && found.lastZxid === 0n;
-  if (isEmpty || volume?.isIncomplete === true) {
+  if (isEmpty || volume.isIncomplete) {
     throw new EnsembleError(
       "refused",
       `Cannot recover from '${dataDir}': the disk ` +
@@ -107,7 +91,7 @@ async function examine(
   const state = {
     server: String(sid),
     servers: [...servers.keys()].map(String),
-    ensemble: volume?.ensembleId ?? null,
+    ensemble: volume.ensembleId,
     lastZxid,
     acceptedEpoch: found.acceptedEpoch,
     currentEpoch,
@@ -116,15 +100,6 @@ async function examine(
   };
   const acceptedEpoch = Math.max(found.acceptedEpoch ?? 0, currentEpoch ?? 0);
   return { survivor: { sid, servers, configVersion, lastZxid, acceptedEpoch }, state };
-}
-
-/** The lost members may have had more transactions, so what follows is another history. */
-async function forgetHistoryId(storage: Storage, { dataDir }: ServerConfig): Promise<void> {
-  const volume = await storage.readVolume();
-  if (volume?.historyId === undefined) return;
-  // The server's user must stay the owner, no matter who runs this command.
-  const file = volumeFileOf(dataDir);
-  writeAtomically(file, formatVolumeRecord({ ...volume, historyId: undefined }), statSync(file));
 }
 
 function writeConfig(file: string, survivor: Survivor): Written {

@@ -29,6 +29,8 @@ export interface DiskQueueHandlers {
 const WAITING_BYTES_MAX = 32 * 1024 * 1024;
 
 export class DiskQueue {
+  /** The newest transaction that this queue has made durable since the state was last replaced. */
+  durableZxid: bigint | undefined;
   readonly #storage: Storage;
   readonly #handlers: DiskQueueHandlers;
   readonly #space: DiskSpace;
@@ -128,6 +130,7 @@ export class DiskQueue {
     }
     await this.#sync(() => this.#storage.sync());
     this.#waitingBytes -= bytes;
+    this.durableZxid = last.run.last;
     this.#handlers.persisted(last.seq);
   }
 
@@ -158,6 +161,7 @@ export class DiskQueue {
       case "discard":
       case "truncate":
       case "install-snapshot":
+        this.durableZxid = undefined;
         this.#handlers.replaced(op.seq, await this.#handlers.replace(op));
         break;
     }

@@ -13,6 +13,7 @@ import type { LinkPacket, Notification, Run, SnapshotTaker } from "../../wire/in
 import type { Ineligibility } from "../../wire/index.ts";
 import { DigestRequest, isEmptyReady, type Dial } from "../../zab/index.ts";
 import type { LinkId, Lookup, Peer, PeerEvent, Ready, Replacement, Send } from "../../zab/index.ts";
+import { CommitRecord } from "./commit-record.ts";
 import type { DigestHistory } from "./digest-history.ts";
 import { DiskQueue, type StateEnd } from "./disk-queue.ts";
 import type { DiskCondition } from "./disk-space.ts";
@@ -44,6 +45,7 @@ export class Replica {
   readonly #state: ReplicatedTree;
   readonly #replacement: StateReplacement;
   readonly #repair: TreeRepair;
+  readonly #commits: CommitRecord;
   #election: ElectionNetwork | undefined;
 
   constructor(first: FirstTree, options: ReplicaOptions, listener: ReplicaListener) {
@@ -82,6 +84,7 @@ export class Replica {
     });
     this.#replacement = this.#createReplacement();
     this.#repair = new TreeRepair(options);
+    this.#commits = new CommitRecord(this.peer, this.#disk, options.storage);
     this.logSync = new LogSync(options);
     this.links = this.#createLinks();
     this.ports = new LearnerPorts(options, this.peer, this.links, options.logger);
@@ -170,6 +173,7 @@ export class Replica {
     this.ports.close();
     this.links.closeAll();
     await this.#disk.drain();
+    await this.#commits.save();
     await this.#snapshots.drain();
     await this.#options.storage.close();
   }
@@ -188,6 +192,7 @@ export class Replica {
     if (this.#disk.isOverfull) this.peer.stepDown("The disk is full, and much waits for it");
     if (this.#isStalledLeader()) this.peer.stepDown("The disk is stalled: one write does not end");
     this.peer.tick(nowMs);
+    this.#commits.tick(nowMs);
     for (let ready = this.peer.ready(); !isEmptyReady(ready); ready = this.peer.ready()) {
       this.#carryOut(ready);
     }

@@ -47,14 +47,15 @@ export class StateReplacement {
 
   /** Replaces the state; resolves to the last zxid of the new state. */
   async replace(op: Replacement): Promise<bigint> {
-    if (op.kind === "discard") return this.#discard();
+    if (op.kind === "discard") return this.#discard(op.reason);
     return op.kind === "truncate" ? this.#truncate(op.zxid) : this.#install(op.link);
   }
 
-  async #discard(): Promise<bigint> {
+  async #discard(reason: string | undefined): Promise<bigint> {
     const { storage, untilSpace, replaced } = this.#options;
     replaced(new DataTree(), false);
-    await untilSpace(() => storage.quarantine({ message: "A quorum has another tree" }));
+    const message = reason ?? "A quorum has another tree";
+    await untilSpace(() => storage.quarantine({ message, isGivenUp: reason !== undefined }));
     return this.#reload();
   }
 

@@ -7,17 +7,21 @@
 import type { Logger } from "../../base/index.ts";
 import type { ServerConfig } from "../../config/index.ts";
 import { StorageError, type Storage } from "../../storage/index.ts";
-import { plainVolume, type VolumeRecord } from "../../wire/index.ts";
+import { formatVolumeRecord, plainVolume, type VolumeRecord } from "../../wire/index.ts";
+import { hasOtherVoters } from "./create-peer.ts";
+import type { LoadedState } from "./load-state.ts";
+import { beginAlone, dropOutdated, takeBackAlone } from "./start-branch.ts";
 
 /** The result of the recovery. */
 export interface FoundDisk {
-  readonly isEmpty: boolean;
+  readonly loaded: LoadedState;
   /** Whether an empty disk may count as an empty ensemble. */
   readonly mayBeginEmpty: boolean;
 }
 
 /**
- * Reads the disk's record, or creates it, and makes it durable.
+ * Reads the disk's record, or creates it, and makes it durable. With `isCut`, the log has changed
+ * and must be loaded again.
  *
  * @throws StorageError `wrong-ensemble` when the disk belongs to another ensemble than the
  * configured one.
@@ -25,29 +29,37 @@ export interface FoundDisk {
 export async function settleVolume(
   storage: Storage,
   config: ServerConfig,
-  found: FoundDisk,
+  { loaded, mayBeginEmpty }: FoundDisk,
   logger: Logger,
-): Promise<VolumeRecord> {
+): Promise<{ readonly volume: VolumeRecord; readonly isCut: boolean }> {
   const before = await storage.readVolume();
   let volume = before ?? plainVolume;
   if (config.ensembleId !== null) volume = withId(volume, config.ensembleId, config.dataDir);
-  if (found.isEmpty && !found.mayBeginEmpty) volume = { ...volume, isIncomplete: true };
   // The record may have outlived the history that it names.
-  if (found.isEmpty) volume = { ...volume, historyId: undefined };
+  if (loaded.isEmpty) volume = { ...volume, historyId: undefined, branch: undefined };
+  if ((volume.committedZxid ?? -1n) > loaded.recovered.lastZxid) {
+    volume = { ...volume, committedZxid: undefined };
+  }
+  volume = dropOutdated(volume, loaded);
+  const start = { storage, config, loaded, logger };
+  const former = hasOtherVoters(config) ? await takeBackAlone(volume, start) : undefined;
+  if (former !== undefined)
+    volume = { ...volume, historyId: former.historyId, branch: former.branch };
+  const isEmpty = loaded.isEmpty || (former?.lastZxid === 0n && former.currentEpoch === 0);
+  if (isEmpty && !mayBeginEmpty) volume = { ...volume, isIncomplete: true };
+  if (!hasOtherVoters(config)) volume = await beginAlone(volume, start);
   if (volume.isIncomplete) {
     logger.warn("This server has no vote until a leader has sent it all data");
-  } else if (found.isEmpty && config.replicated && config.bootstrap === "automatic") {
+  } else if (isEmpty && config.replicated && config.bootstrap === "automatic") {
     logger.warn(
       "The disk is empty, but this server votes, as ZooKeeper servers do. If the disk was " +
         "lost, acknowledged writes may be lost too. With ensemble.bootstrap=explicit it " +
         "would not vote",
     );
   }
-  const isChanged = Object.entries(volume).some(
-    ([key, value]) => (before ?? plainVolume)[key as keyof VolumeRecord] !== value,
-  );
+  const isChanged = formatVolumeRecord(volume) !== formatVolumeRecord(before ?? plainVolume);
   if (isChanged) await storage.saveVolume(volume);
-  return volume;
+  return { volume, isCut: former !== undefined };
 }
 
 /** Gives the configured id to a disk that has none. */

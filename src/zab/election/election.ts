@@ -8,6 +8,8 @@
  * because a leader must win a quorum for its epoch there.
  */
 import { PeerState, formatHex, NO_VOTE, type Notification } from "../../wire/index.ts";
+import { toldStanding } from "../branches/naming.ts";
+import type { OtherVoters } from "../branches/other-voters.ts";
 import { EPOCH_MAX } from "../leading/discovery.ts";
 import { canLead, type PeerContext, type Successor } from "../peer-context.ts";
 import type { Voters } from "../quorum.ts";
@@ -40,6 +42,7 @@ const nobody: Candidate = { leader: NO_VOTE, zxid: NO_VOTE, peerEpoch: NO_VOTE }
 /** One server's part in elections; the object is reused for each election. */
 export class Election {
   readonly #context: PeerContext;
+  readonly #others: OtherVoters;
   /** The round (ZooKeeper's logicalclock); it only grows. */
   #round = 0n;
   #initial: Candidate = nobody;
@@ -73,8 +76,9 @@ export class Election {
   #turnAtMs = 0;
   #nowMs = 0;
 
-  constructor(context: PeerContext) {
+  constructor(context: PeerContext, others: OtherVoters) {
     this.#context = context;
+    this.#others = others;
   }
 
   /** The voters of the configuration in force and of a proposed one. */
@@ -162,11 +166,12 @@ export class Election {
     const { timing, configs } = this.#context;
     const isChanging = configs.lastSeen !== undefined || configs.heardVoters !== undefined;
     if (isChanging && nowMs >= this.#turnAtMs) this.#turn();
-    else if (canLead(this.#context) !== this.#stands) this.#beginRound();
+    else if (this.#mayStand() !== this.#stands || this.#isCandidateOut()) this.#beginRound();
     if (nowMs < this.#rebroadcastAtMs) return;
-    // Nobody notifies a server without a vote of a decision that it missed, so it must keep asking.
+    // Nobody notifies a server without a vote, or on another branch, of a decision. It must ask.
     const counts = this.#hasCandidate() && this.#initial.zxid !== UNINITIALISED_ZXID;
-    const maxMs = counts ? timing.rebroadcastMaxMs : timing.rebroadcastMinMs * 10;
+    const isPatient = counts && !this.#others.hasStrangers;
+    const maxMs = isPatient ? timing.rebroadcastMaxMs : timing.rebroadcastMinMs * 10;
     this.#rebroadcastMs = Math.min(this.#rebroadcastMs * 2, maxMs);
     this.#broadcast();
   }
@@ -186,6 +191,7 @@ export class Election {
         config: configs.active.text,
         ...(isIdSettled && ensembleId !== null ? { ensembleId } : {}),
         ...(configs.lastSeen === undefined ? {} : { proposedConfig: configs.lastSeen.text }),
+        ...toldStanding(this.#context),
       },
     });
   }
@@ -295,7 +301,7 @@ export class Election {
   #beginRound(): void {
     // Wraps, so that a faulty or hostile server cannot end all elections by raising the round.
     this.#round = this.#round < ROUND_MAX ? this.#round + 1n : 1n;
-    this.#stands = canLead(this.#context);
+    this.#stands = this.#mayStand();
     this.#initial = this.#initialVote();
     this.#votes.clear();
     this.#propose(this.#initial);
@@ -310,8 +316,18 @@ export class Election {
     return first.leader === sid && !this.#stands ? nobody : first;
   }
 
+  #mayStand(): boolean {
+    return canLead(this.#context) && this.#others.mayStand;
+  }
+
+  /** Whether this server's candidate has turned out to be on another branch. */
+  #isCandidateOut(): boolean {
+    const { leader } = this.#proposal;
+    return leader !== this.#initial.leader && !this.#others.mayElect(leader);
+  }
+
   #mayLead(sid: bigint): boolean {
-    if (sid === this.#context.sid && !this.#stands) return false;
+    if (sid === this.#context.sid ? !this.#stands : !this.#others.mayElect(sid)) return false;
     const { voters, electors, heardVoters } = this.#context.configs;
     if (this.#isNarrow) return electors.mayLead(sid);
     return voters.mayLead(sid) || heardVoters?.mayLead(sid) === true;

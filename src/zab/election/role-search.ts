@@ -3,9 +3,10 @@
  * a reconfiguration has named the next leader.
  */
 import { PeerState, type Notification } from "../../wire/index.ts";
+import { OtherVoters } from "../branches/other-voters.ts";
 import { identityConflict } from "../ensemble-identity.ts";
 import { canLead, hasVote, observerPauseMs } from "../peer-context.ts";
-import type { PeerContext, Successor } from "../peer-context.ts";
+import type { PeerContext, Rejection, Successor } from "../peer-context.ts";
 import { EarlyVotes } from "./early-votes.ts";
 import { Election, UNINITIALISED_ZXID } from "./election.ts";
 import type { Candidate, Vote } from "./vote.ts";
@@ -19,6 +20,7 @@ const QUICK_REJECTIONS_MAX = 3;
 export class RoleSearch {
   readonly #context: PeerContext;
   readonly #election: Election;
+  readonly #others: OtherVoters;
   readonly #early = new EarlyVotes();
   #isElecting = false;
   /** The server that the last leader wants to be elected next. */
@@ -31,7 +33,16 @@ export class RoleSearch {
 
   constructor(context: PeerContext) {
     this.#context = context;
-    this.#election = new Election(context);
+    this.#others = new OtherVoters(context);
+    this.#election = new Election(context, this.#others);
+  }
+
+  /** Why this server stays out, if another branch has a leader. */
+  get rejection(): Rejection | undefined {
+    const leader = this.#others.otherLeader?.sid;
+    if (leader === undefined) return undefined;
+    const reason = `Server ${leader} leads another history. 'ensemble status' names the choices`;
+    return { code: "other-branch", reason };
   }
 
   /** See `Peer.votersMissed`. */
@@ -52,6 +63,7 @@ export class RoleSearch {
     this.#rejectionCount = rejection === undefined ? 0 : this.#rejectionCount + 1;
     const outMs = this.#rejectionCount > QUICK_REJECTIONS_MAX ? timing.tickMs : 0;
     this.#beginAtMs = nowMs + outMs + observerPauseMs(this.#context, pauseMsMax);
+    this.#others.clear();
     this.#designated = designated;
     this.#successor = successor;
   }
@@ -61,8 +73,8 @@ export class RoleSearch {
   }
 
   /**
-   * Handles a vote that arrives while this server has no role. A vote from another ensemble counts
-   * for nothing: it would elect a leader that its sender then refuses to follow.
+   * Handles a vote that arrives while this server has no role. A vote from another ensemble or
+   * branch counts for nothing: it would elect a leader that its sender then refuses to follow.
    */
   receive(from: bigint, notification: Notification): void {
     const { configs, nowMs } = this.#context;
@@ -71,6 +83,7 @@ export class RoleSearch {
       if (notification.state === PeerState.leading) this.#refuseLeader(from, conflict);
       return;
     }
+    if (!this.#hear(from, notification)) return;
     if (configs.learn(notification.config)) {
       // Other voters count from now on, and the designated leader may not be one of them.
       this.#isElecting = false;
@@ -78,6 +91,11 @@ export class RoleSearch {
     }
     if (this.#isElecting) this.#election.receive(from, notification, nowMs);
     else this.keep(from, notification);
+  }
+
+  /** Gives way to another branch, if a person has decided so. Call it only with an idle disk. */
+  giveWay(): void {
+    if (this.#others.giveWay()) this.#isElecting = false;
   }
 
   /** Keeps a vote for the next election. */
@@ -109,6 +127,20 @@ export class RoleSearch {
     return winner;
   }
 
+  /** Notes the history of a vote's sender, and returns whether the vote counts. */
+  #hear(from: bigint, notification: Notification): boolean {
+    const { rejection: before } = this;
+    const { isOutranked } = this.#others;
+    const counts = this.#others.hear(from, notification);
+    if (this.#others.isOutranked !== isOutranked) this.#isElecting = false;
+    if (counts) return true;
+    const { reason } = this.rejection ?? {};
+    if (reason !== undefined && reason !== before?.reason) {
+      this.#context.logger.warn("The leader is refused", { leader: from, reason });
+    }
+    return false;
+  }
+
   #refuseLeader(leader: bigint, reason: string): void {
     const { rejection, logger } = this.#context;
     if (rejection?.reason !== reason) logger.warn("The leader is refused", { leader, reason });
@@ -136,14 +168,15 @@ export class RoleSearch {
       return successor;
     }
     this.#isElecting = true;
+    // Senders of older votes have repeated them since, if they are still looking.
+    const early = this.#early.take(nowMs - timing.rebroadcastMinMs);
+    const counted = early.filter(([from, vote]) => this.#others.hear(from, vote));
     // An incomplete disk may hold part of a history, which is no reason to elect its server.
     const zxid = volume.isIncomplete ? UNINITIALISED_ZXID : history.last;
     const own = { leader: sid, zxid, peerEpoch: BigInt(currentEpoch) };
-    this.#election.start(own, nowMs, successor);
-    // Senders of older votes have repeated them since, if they are still looking.
-    for (const [from, notification] of this.#early.take(nowMs - timing.rebroadcastMinMs)) {
-      this.#election.receive(from, notification, nowMs);
-    }
+    const isOutranked = this.#others.isOutranked && !volume.isIncomplete;
+    this.#election.start(isOutranked ? { ...own, zxid: 0n, peerEpoch: 0n } : own, nowMs, successor);
+    for (const [from, vote] of counted) this.#election.receive(from, vote, nowMs);
     return undefined;
   }
 }

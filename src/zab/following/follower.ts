@@ -24,10 +24,11 @@ import {
   formatHex,
   makeZxid,
   runIn,
+  zxidEpoch,
 } from "../../wire/index.ts";
 import type { LinkPacket, Run } from "../../wire/index.ts";
+import { adoptHistory, settleHistory } from "../branches/naming.ts";
 import { adoptIdentity, settleIdentity } from "../ensemble-identity.ts";
-import { adoptHistoryId } from "../history-identity.ts";
 import { ObserverMaster } from "../leading/observer-master.ts";
 import type { SyncOrigin } from "../leading/sync-queue.ts";
 import { reconfiguration } from "../membership.ts";
@@ -293,6 +294,8 @@ export class Follower implements RoleMachine {
       this.#end("The leader offers no snapshot, and nothing else will do");
       return;
     }
+    if (packet.type !== PacketType.diff) this.#end(this.#handshake.refuseCut(packet.zxid));
+    if (this.#endReason !== undefined) return;
     this.#phase = "synchronisation";
     this.#progress.begin();
     const { link } = this;
@@ -317,6 +320,8 @@ export class Follower implements RoleMachine {
     }
     if (this.#isInSnapshot(run.last)) return;
     this.#pending.receive(run);
+    // Only a leader in service proposes.
+    if (this.#phase === "new-leader") settleHistory(this.#context);
     if (this.#phase !== "synchronisation") this.#pending.logAll();
   }
 
@@ -365,7 +370,8 @@ export class Follower implements RoleMachine {
     this.#phase = "new-leader";
     this.#reconfig.receiveNewLeader(packet.data);
     adoptIdentity(this.#context, this.#handshake.ensembleId);
-    adoptHistoryId(this.#context, this.#handshake.historyId);
+    adoptHistory(this.#context, this.#handshake.history);
+    if (zxidEpoch(this.newestZxid) === this.epoch) settleHistory(this.#context);
     this.#enterEpochSeq = enterEpoch(this.#context, this.epoch).seq;
     this.#pending.logAll();
   }
@@ -376,6 +382,7 @@ export class Follower implements RoleMachine {
       this.#end("Unexpected UPTODATE");
       return;
     }
+    settleHistory(this.#context);
     if (volume.isIncomplete) {
       this.#phase = "made-whole";
       saveVolume(this.#context, { isIncomplete: false, isIdSettled: volume.ensembleId !== null });

@@ -1,7 +1,7 @@
 /**
  * The handshake of a learner and its leader before any history is sent: FOLLOWERINFO (or
  * OBSERVERINFO), LEADERINFO, ACKEPOCH. The learner checks whether it can follow: both must belong
- * to one ensemble, and the leader's epoch must be acceptable.
+ * to one ensemble and one branch, and the leader's epoch must be acceptable.
  *
  * Invariant: ACKEPOCH is sent only for an epoch that this server has durably accepted. The caller
  * calls `acknowledge` when that is so.
@@ -10,12 +10,16 @@ import {
   JuteWriter,
   PacketType,
   decodeLeaderInfo,
+  formatHex,
   makeZxid,
   writeLearnerInfo,
   ZAB_PROTOCOL_VERSION,
   zxidEpoch,
   type QuorumPacket,
+  type Standing,
 } from "../../wire/index.ts";
+import { isLater, mayFollow } from "../branches/compare.ts";
+import { forgetOtherName, giveWay, standingOf, toldStanding } from "../branches/naming.ts";
 import { identityConflict } from "../ensemble-identity.ts";
 import { addFences, isFenced } from "../fences.ts";
 import { incompleteSid } from "../leading/admit-learner.ts";
@@ -27,8 +31,7 @@ import type { LinkId } from "../ready.ts";
 function laterHistory(currentEpoch: number, leaderEpoch: number): Rejection {
   const reason =
     `Its epoch is ${leaderEpoch}, and this server holds a history of epoch ${currentEpoch}: ` +
-    "that leader is about to end, or only this server was restored, or a majority of the voters " +
-    "has lost its disks since";
+    "that leader is about to end, or a majority of the voters has lost its disks since";
   return { code: "later-history", reason };
 }
 
@@ -37,7 +40,7 @@ export class JoinHandshake {
   readonly #leader: bigint;
   #epoch = 0;
   #ensembleId: string | undefined;
-  #historyId: string | undefined;
+  #history: Pick<Standing, "historyId" | "branch"> = {};
   #takesProgress = false;
   #ackEpochBody: Buffer | undefined;
   #wantsSnapshot = false;
@@ -57,9 +60,9 @@ export class JoinHandshake {
     return this.#ensembleId;
   }
 
-  /** Identity of the leader's history, if it has reported one. */
-  get historyId(): string | undefined {
-    return this.#historyId;
+  /** Name and branch of the leader's history, as far as it has reported them. */
+  get history(): Pick<Standing, "historyId" | "branch"> {
+    return this.#history;
   }
 
   /** Whether the leader understands PROGRESS. */
@@ -98,6 +101,7 @@ export class JoinHandshake {
       fenced: volume.fenced,
       comparesTrees: this.#context.comparesTrees,
       memoryLimits: this.#context.memoryLimits.told(configs.voters),
+      ...toldStanding(this.#context),
     });
     const type = isObserver ? PacketType.observerInfo : PacketType.followerInfo;
     outbox.send(link, type, makeZxid(acceptedEpoch, 0), writer.takeCopy());
@@ -114,35 +118,64 @@ export class JoinHandshake {
     const info = decodeLeaderInfo(packet.data);
     this.#takesProgress = info.takesProgress === true;
     this.#ensembleId = info.ensembleId;
-    this.#historyId = info.historyId;
+    const { standing } = info;
+    this.#history = { historyId: info.historyId, branch: standing?.branch };
     this.#context.frameLimits.follow(info);
     const conflict = identityConflict(this.#context, this.#ensembleId);
     if (conflict !== undefined) {
       this.#context.rejection = { code: "wrong-ensemble", reason: conflict };
       return `Leader ${this.#leader} cannot be followed. ${conflict}`;
     }
+    const own = standingOf(this.#context);
+    if (standing !== undefined && !mayFollow(own, standing)) {
+      return `Leader ${this.#leader} has another history`;
+    }
     addFences(this.#context, info.fenced);
     if (isFenced(this.#context, this.#context.incarnation)) return "This server is fenced";
     this.#context.memoryLimits.follow(this.#leader, info);
-    this.#context.rejection = undefined;
+    // Only the synchronisation shows whether this leader has what the last one lacked.
+    if (this.#context.rejection?.code !== "lost-writes") this.#context.rejection = undefined;
     this.#epoch = zxidEpoch(packet.zxid);
     if (!this.#isPlausible(this.#epoch)) {
       return `The leader's epoch ${this.#epoch} is far above the accepted ${acceptedEpoch}`;
     }
     if (this.#epoch < acceptedEpoch) {
-      if (currentEpoch > this.#epoch) {
-        this.#context.rejection = laterHistory(currentEpoch, this.#epoch);
-      }
+      if (currentEpoch > this.#epoch) this.#refuse(laterHistory(currentEpoch, this.#epoch));
       return `The leader's epoch ${this.#epoch} is below the accepted ${acceptedEpoch}`;
     }
     const body = Buffer.alloc(4);
     // In a new epoch the leader relies on the reported history, so it must be the true one.
     if (this.#epoch > acceptedEpoch) this.#wantsSnapshot = false;
+    // In a new branch, the leader that has brought more of the former history is not behind.
+    const reported = standing !== undefined && isLater(standing, own) ? 0 : currentEpoch;
     // -1, because a server that accepted the epoch before must not be counted for it a second time.
-    body.writeInt32BE(this.#epoch === acceptedEpoch ? -1 : currentEpoch, 0);
+    body.writeInt32BE(this.#epoch === acceptedEpoch ? -1 : reported, 0);
     this.#ackEpochBody = body;
+    forgetOtherName(this.#context, info.historyId);
     acceptEpoch(this.#context, this.#epoch);
     return undefined;
+  }
+
+  /**
+   * Checks the zxid at which the leader wants to cut or replace the history. Returns the reason if
+   * that would lose a committed transaction. This needs nothing from the leader.
+   */
+  refuseCut(zxid: bigint): string | undefined {
+    const { committedZxid, nowMs, timing } = this.#context;
+    if (committedZxid === undefined || zxid >= committedZxid) return undefined;
+    const reason =
+      `It lacks the transactions after ${formatHex(zxid)} up to ${formatHex(committedZxid)}, ` +
+      "which were committed. 'ensemble status' names the choices";
+    const untilMs = nowMs + timing.initLimitTicks * timing.tickMs;
+    this.#context.refused = { leader: this.#leader, untilMs };
+    this.#refuse({ code: "lost-writes", reason });
+    return `Leader ${this.#leader} cannot be followed. ${reason}`;
+  }
+
+  /** Stays out, unless a person has accepted the loss of this server's history. */
+  #refuse(rejection: Rejection): void {
+    if (this.#context.volume.givesWay === true) giveWay(this.#context);
+    else this.#context.rejection = rejection;
   }
 
   /** Acknowledges the leader's epoch, and reports where this server's history ends. */

@@ -12,6 +12,8 @@ import {
   readLearnerInfo,
 } from "../../wire/index.ts";
 import type { LearnerInfo, QuorumPacket } from "../../wire/index.ts";
+import { mayFollow } from "../branches/compare.ts";
+import { standingOf, toldStanding } from "../branches/naming.ts";
 import { identityConflict } from "../ensemble-identity.ts";
 import { addFences, isFenced } from "../fences.ts";
 import type { PeerContext } from "../peer-context.ts";
@@ -62,6 +64,7 @@ export function admitLearner(learner: Learner, packet: QuorumPacket, parts: Part
   learner.knowsHandOver = info.knowsHandOver === true;
   learner.comparesTrees = info.comparesTrees === true;
   learner.history = info.history;
+  learner.standing = info.standing;
   learner.wantsLog = isArchiver;
   context.frameLimits.admit(sid, info);
   context.memoryLimits.admit(sid, info, context.voters);
@@ -102,8 +105,8 @@ function readInfo(
 }
 
 /**
- * Sends a foreign or fenced learner this ensemble's identity and fences. The learner sees the
- * reason and closes the link itself.
+ * Sends a foreign or fenced learner this ensemble's identity, branch and fences. The learner sees
+ * the reason and closes the link itself.
  */
 function showReason({ link, sid }: Learner, oddity: LearnerOddity, context: PeerContext): void {
   report(context, link, sid, oddity);
@@ -111,6 +114,7 @@ function showReason({ link, sid }: Learner, oddity: LearnerOddity, context: Peer
   const body = encodeLeaderInfo({
     ensembleId: volume.ensembleId ?? undefined,
     fenced: volume.fenced,
+    ...toldStanding(context),
   });
   outbox.send(link, PacketType.leaderInfo, 0n, body);
 }
@@ -134,11 +138,12 @@ function report({ outbox }: PeerContext, link: LinkId, sid: bigint, oddity: Lear
 
 function oddityOf(
   sid: bigint,
-  { ensembleId, incarnation }: LearnerInfo,
+  { ensembleId, incarnation, standing }: LearnerInfo,
   { context, learners }: Parts,
 ): LearnerOddity | undefined {
   const { configs, timing, nowMs } = context;
   if (identityConflict(context, ensembleId) !== undefined) return "foreign";
+  if (standing !== undefined && !mayFollow(standing, standingOf(context))) return "foreign";
   if (isFenced(context, incarnation)) return "fenced";
   for (const other of learners.all()) {
     // A learner in service answers a PING every half tick, so it is gone if it is silent.

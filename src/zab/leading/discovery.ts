@@ -4,6 +4,8 @@
  * acknowledges it. Only one leader can win a quorum for an epoch.
  */
 import { PacketType, encodeLeaderInfo, makeZxid, zxidEpoch } from "../../wire/index.ts";
+import type { Standing } from "../../wire/index.ts";
+import { nameHistory, toldStanding } from "../branches/naming.ts";
 import { acceptEpoch, type PeerContext } from "../peer-context.ts";
 import type { Learner } from "./learner-table.ts";
 
@@ -28,6 +30,7 @@ export function tellEpoch(learner: Learner, epoch: number, context: PeerContext)
     historyId: volume.historyId,
     fenced: volume.fenced,
     memoryLimits: context.memoryLimits.told(context.voters),
+    ...toldStanding(context),
   });
   outbox.send(learner.link, PacketType.leaderInfo, makeZxid(epoch, 0), body);
   outbox.pending.events.push({ kind: "learner-admitted", link: learner.link, sid: learner.sid });
@@ -44,6 +47,8 @@ export class Discovery {
   #acceptedEpochMax: number;
   /** Voters that reported their accepted epoch; later, those that accepted the chosen one. */
   #votes: number;
+  /** What the voters that choose the epoch have told of their histories. */
+  readonly #standings = new Map<bigint, Standing>();
 
   constructor(context: PeerContext) {
     this.#context = context;
@@ -91,6 +96,7 @@ export class Discovery {
   receiveAccepted(learner: Learner, acceptedEpoch: number): void {
     this.#acceptedEpochMax = Math.max(this.#acceptedEpochMax, acceptedEpoch);
     this.#votes |= this.#context.voters.bit(learner.sid);
+    if (learner.standing !== undefined) this.#standings.set(learner.sid, learner.standing);
     this.#chooseEpoch();
   }
 
@@ -122,6 +128,7 @@ export class Discovery {
     if (this.isExhausted) return;
     this.#epoch = 1 + this.#acceptedEpochMax;
     this.#votes = voters.bit(sid);
+    nameHistory(this.#context, this.#standings);
     acceptEpoch(this.#context, this.#epoch);
   }
 }

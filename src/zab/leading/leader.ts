@@ -14,8 +14,8 @@
 import { assert } from "../../base/index.ts";
 import { PacketType, formatHex, makeZxid, zxidCounter, zxidEpoch } from "../../wire/index.ts";
 import type { JuteWriter, QuorumPacket, Run } from "../../wire/index.ts";
+import { settleHistory } from "../branches/naming.ts";
 import { nameNewEnsemble, settleIdentity } from "../ensemble-identity.ts";
-import { nameHistory } from "../history-identity.ts";
 import type { Membership } from "../membership.ts";
 import { announceService, enterEpoch } from "../peer-context.ts";
 import type { PeerContext, RoleMachine, Successor } from "../peer-context.ts";
@@ -72,7 +72,6 @@ export class Leader implements RoleMachine, LearnerHost {
     this.#broadcast = new Broadcast(this.#parts, this.#retirement);
     this.#comparison = new TreeComparison(context, learners);
     nameNewEnsemble(context);
-    nameHistory(context);
     context.frameLimits.lead();
   }
 
@@ -384,6 +383,7 @@ export class Leader implements RoleMachine, LearnerHost {
     const remains = remainsLeader(this.#context, configs.newest);
     configs.activate(configs.newest);
     settleIdentity(this.#context);
+    settleHistory(this.#context);
     this.#phase = remains ? "broadcast" : "resigned";
     if (remains) {
       this.#broadcast.delayPing();

@@ -4,7 +4,7 @@
  * when.
  */
 import { JuteReader, PacketType, zxidCounter, zxidEpoch } from "../../wire/index.ts";
-import type { Ineligibility, LearnerHistory, QuorumPacket } from "../../wire/index.ts";
+import type { Ineligibility, LearnerHistory, QuorumPacket, Standing } from "../../wire/index.ts";
 import type { PeerContext } from "../peer-context.ts";
 import type { Voters } from "../quorum.ts";
 import type { DropCause, LinkId, LogPlace } from "../ready.ts";
@@ -58,6 +58,8 @@ export interface Learner {
   comparesTrees: boolean;
   /** Where its history ended when it connected; undefined if it did not report that. */
   history: LearnerHistory | undefined;
+  /** Its branch, and what it knows to be committed; undefined if it did not report that. */
+  standing: Standing | undefined;
   /** Whether it prefers missing transactions to a snapshot, however many they are. */
   wantsLog: boolean;
   /** Whether it was asked to send no more requests, and whether it has confirmed that. */
@@ -133,6 +135,7 @@ export class LearnerTable {
       knowsHandOver: false,
       comparesTrees: false,
       history: undefined,
+      standing: undefined,
       wantsLog: false,
       hold: "none",
       ineligibility: undefined,

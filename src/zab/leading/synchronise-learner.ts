@@ -58,6 +58,10 @@ export function endSynchronisation(learner: Learner, { pacing }: LearnerParts): 
 function planFor(learner: Learner, { history, outbox }: PeerContext): SyncPlan | undefined {
   const { lastZxid, logPlace, link, wantsLog } = learner;
   if (logPlace === "asked") return undefined;
+  // A snapshot would hide from the learner that it loses committed transactions. It refuses a cut.
+  const committed = learner.standing?.committedZxid ?? -1n;
+  const shared = typeof logPlace === "object" ? logPlace?.position : history.before(lastZxid + 1n);
+  if (shared !== undefined && shared < committed) return { kind: "trunc", zxid: shared, runs: [] };
   if (!isWorthLookup(history, lastZxid) || logPlace === null) return planSync(history, lastZxid);
   if (logPlace !== "none") return planLogSync(history, lastZxid, logPlace);
   learner.logPlace = "asked";

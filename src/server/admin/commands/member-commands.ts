@@ -106,7 +106,9 @@ function roleOf({ mode }: ServerFacts, { replica }: ServerParts): string {
 
 function diskProblem({ replica, storage }: ServerParts) {
   const { peer } = replica;
-  if (peer.rejection?.code === "wrong-ensemble") return "foreign";
+  const code = peer.rejection?.code;
+  if (code === "wrong-ensemble" || code === "other-branch" || code === "lost-writes")
+    return "foreign";
   if (storage.isDamaged) return "quarantined";
   return peer.isIncomplete ? "incomplete" : null;
 }

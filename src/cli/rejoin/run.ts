@@ -1,0 +1,24 @@
+/** Runs `ensemble rejoin`. */
+import { EnsembleError } from "../../base/index.ts";
+import { rejoinServer, type RejoinReport } from "../../server/index.ts";
+import type { Output } from "../shared/output/output.ts";
+import { printingLogger } from "../shared/printing-logger.ts";
+
+export async function runRejoin(file: string, isAccepted: boolean, output: Output): Promise<void> {
+  output.result(await rejoinServer(file, isAccepted, printingLogger(output)), formatRejoin);
+  if (isAccepted) return;
+  const message = "Nothing was changed. To accept the loss, add --accept-data-loss";
+  throw new EnsembleError("refused", message);
+}
+
+function formatRejoin({ server, dataDir, history, isAccepted }: RejoinReport): string[] {
+  return [
+    `server: ${server}`,
+    `history: ${history ?? "without a name"}`,
+    "",
+    "If the leader has another history, this server gives up all writes that only it has. Its",
+    `files move to a folder 'given-up-N' in '${dataDir}/version-2', and it fetches the leader's data.`,
+    "If it can follow the leader as it is, nothing changes.",
+    ...(isAccepted ? ["", `Now start server ${server}, and check it with 'ensemble status'.`] : []),
+  ];
+}

@@ -1,0 +1,115 @@
+/** Finds the members that have another history, and words the choice between the two. No I/O. */
+import { formatHex, type Standing } from "../../wire/index.ts";
+import { mayFollow, mayVoteTogether, newOrigin } from "../../zab/index.ts";
+import { leaderOf, reportOf, type Observation, type Probe } from "./gather-status.ts";
+
+/** Members of one history, by the names that steps use. */
+interface Side {
+  readonly who: string[];
+  readonly standing: Standing | null;
+}
+
+/** Whether a member cannot join the leader or, without one, another member. */
+export function isOnOtherBranch(probe: Probe, { probes }: Observation): boolean {
+  const own = standingOf(probe);
+  if (own === null) return false;
+  const leader = leaderOf(probes);
+  if (probe === leader) return false;
+  const others = (leader === undefined ? probes : [leader]).flatMap((it) => standingOf(it) ?? []);
+  const fits = leader === undefined ? mayVoteTogether : mayFollow;
+  return others.some((other) => !fits(own, other));
+}
+
+/** Returns a sentence on a member's history. */
+export function describeHistory(probe: Probe): string | null {
+  const standing = standingOf(probe);
+  return standing === null ? null : `It has ${nameOf(standing)}`;
+}
+
+/**
+ * Returns the choices between the leader's history and those of the odd members.
+ *
+ * @param odd the members that stay out, with the names that steps use.
+ */
+export function adviseOnBranches(
+  odd: ReadonlyMap<Probe, string>,
+  { probes }: Observation,
+): string[] {
+  const sides = groupByHistory(odd);
+  const leader = leaderOf(probes);
+  if (leader === undefined) {
+    const keep = (side: Side): string => `to keep ${describe(side)}: ${stepToKeep(side)}`;
+    return sides.map((side, index) => `${index === 0 ? "" : "or, "}${keep(side)}`);
+  }
+  const served = standingOf(leader);
+  const name = served === null ? "the leader's history" : nameOf(served);
+  const lines = served?.branch?.isAlone === true ? "give it the leader's server.N lines, " : "";
+  return sides.flatMap((side) => [
+    `to keep what is served, ${name}, and give up ${lossOf(side.standing, served, side.who.join(" and "))}: ` +
+      `stop ${side.who.join(" and ")}, run 'ensemble rejoin zoo.cfg --accept-data-loss' there, ${lines}and start it`,
+    `or, to keep ${describe(side)}, and give up ${lossOf(served, side.standing, "the leader")}: ` +
+      stepToKeep(side),
+  ]);
+}
+
+function groupByHistory(odd: ReadonlyMap<Probe, string>): Side[] {
+  const sides = new Map<string, Side>();
+  const newestFirst = [...odd].sort(([a], [b]) => Number(endOf(b) - endOf(a)));
+  for (const [probe, who] of newestFirst) {
+    const standing = standingOf(probe);
+    const key = (standing && (newOrigin(standing)?.key ?? standing.historyId)) ?? who;
+    const side = sides.get(key) ?? { who: [], standing };
+    side.who.push(who);
+    sides.set(key, side);
+  }
+  return [...sides.values()];
+}
+
+function stepToKeep({ who: [first = ""], standing }: Side): string {
+  const origin = standing === null ? undefined : newOrigin(standing);
+  if (origin === undefined) {
+    return `stop all servers, run 'ensemble recover zoo.cfg --accept-data-loss' on ${first}, and follow its steps`;
+  }
+  const restore =
+    origin.cause === "undo"
+      ? "the 'To undo it' command that the restore has printed there"
+      : `'ensemble restore ARCHIVE --zxid ${formatHex(origin.zxid)} --into zoo.cfg' with the same archive`;
+  return `stop the other voters, run ${restore} on each, and start them`;
+}
+
+/** Says what `own` has beyond `other`. */
+function lossOf(own: Standing | null, other: Standing | null, owner: string): string {
+  if (own !== null && newOrigin(own) !== undefined) return "a restore that has never served";
+  const [ours, theirs] = [own?.branch?.origin, other?.branch?.origin];
+  const isFrom = (child: typeof ours, parent: Standing | null): boolean =>
+    child !== undefined && child.history === (parent?.historyId ?? null);
+  const fork = isFrom(ours, other) ? ours : isFrom(theirs, own) ? theirs : undefined;
+  if (fork !== undefined) return `the writes of ${owner} after ${formatHex(fork.zxid)}`;
+  const isSame = own?.historyId === other?.historyId;
+  return isSame ? `the writes that only ${owner} has` : `all data of ${owner}`;
+}
+
+function describe({ who, standing }: Side): string {
+  return `the data of ${who.join(" and ")}${standing === null ? "" : `, ${nameOf(standing)}`}`;
+}
+
+function nameOf(standing: Standing): string {
+  const { historyId, branch, lastZxid } = standing;
+  const name = (id: string | null | undefined): string =>
+    typeof id === "string" ? `history ${id.slice(0, 8)}` : "an unnamed history";
+  const reach = `${name(historyId)} up to ${formatHex(lastZxid)}`;
+  if (branch?.origin === undefined) return reach;
+  const { cause, history, zxid } = branch.origin;
+  const from = `${formatHex(zxid)} of ${name(history)}`;
+  if (newOrigin(standing) !== undefined) return `a restore to ${from}`;
+  const how = { restore: "restored", undo: "restored", recovery: "recovered", alone: "run alone" };
+  return `${reach} (${how[cause]} from ${from})`;
+}
+
+function standingOf(probe: Probe): Standing | null {
+  return reportOf(probe)?.standing ?? null;
+}
+
+function endOf(probe: Probe): bigint {
+  return standingOf(probe)?.lastZxid ?? 0n;
+}

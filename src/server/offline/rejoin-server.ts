@@ -1,0 +1,27 @@
+/**
+ * Records that a stopped member may give up its history. The server does so only when it finds a
+ * leader that it cannot follow otherwise, so the command does no harm on the wrong machine.
+ */
+import type { Logger } from "../../base/index.ts";
+import { withStoppedMember } from "./stopped-member.ts";
+
+export interface RejoinReport {
+  /** Decimal text, as in a configuration. */
+  readonly server: string;
+  readonly dataDir: string;
+  readonly history: string | null;
+  readonly isAccepted: boolean;
+}
+
+/** @throws as `withStoppedMember`. */
+export function rejoinServer(
+  file: string,
+  isAccepted: boolean,
+  logger: Logger,
+): Promise<RejoinReport> {
+  return withStoppedMember(file, "rejoin", logger, ({ config, sid, volume, saveVolume }) => {
+    if (isAccepted) saveVolume({ ...volume, givesWay: true });
+    const history = volume.historyId ?? null;
+    return Promise.resolve({ server: String(sid), dataDir: config.dataDir, history, isAccepted });
+  });
+}

@@ -1,0 +1,53 @@
+/** Opens the folders of a stopped member, for commands that decide about its history. */
+import { statSync } from "node:fs";
+import { dirname } from "node:path";
+import { EnsembleError, type Logger } from "../../base/index.ts";
+import { loadMeantConfig, loadServerConfig, type ServerConfig } from "../../config/index.ts";
+import { Storage, readServerKeys, volumeFileOf, type DiskKeys } from "../../storage/index.ts";
+import { writeAtomically } from "../../system/files/index.ts";
+import { formatVolumeRecord, plainVolume, type VolumeRecord } from "../../wire/index.ts";
+
+export interface StoppedMember {
+  readonly config: ServerConfig;
+  readonly sid: bigint;
+  readonly keys: DiskKeys;
+  readonly logger: Logger;
+  readonly volume: VolumeRecord;
+  readonly saveVolume: (record: VolumeRecord) => void;
+}
+
+/**
+ * Lends `use` the member of a configuration file. Nobody can start the server in the meantime.
+ *
+ * @throws ConfigError; StorageError, also if the server runs; EnsembleError if it is no member.
+ */
+export async function withStoppedMember<T>(
+  file: string,
+  verb: "recover" | "rejoin",
+  logger: Logger,
+  use: (member: StoppedMember) => Promise<T>,
+): Promise<T> {
+  const config = loadMeantConfig(file, loadServerConfig);
+  const { dataDir, dataLogDir, myId: sid } = config;
+  if (!config.replicated || sid === null) {
+    const why = verb === "recover" ? "it has no quorum to lose" : "it has no server.N lines";
+    throw new EnsembleError("refused", `Cannot ${verb} ${file}: ${why}`);
+  }
+  const keys = readServerKeys(config.diskEncryption);
+  const unused = { preAllocBytes: 0, snapRetainCount: 1, trustEmpty: false, forceSync: true };
+  const folders = { dataDir, dataLogDir, createFolders: false };
+  const storage = await Storage.open({ ...folders, ...unused, logger, keys });
+  try {
+    const volume = (await storage.readVolume()) ?? plainVolume;
+    const saveVolume = (record: VolumeRecord): void => {
+      // The server's user must stay the owner, no matter who runs the command.
+      const target = volumeFileOf(dataDir);
+      const { mode, uid, gid } =
+        statSync(target, { throwIfNoEntry: false }) ?? statSync(dirname(target));
+      writeAtomically(target, formatVolumeRecord(record), { mode: mode & 0o666, uid, gid });
+    };
+    return await use({ config, sid, keys, logger, volume, saveVolume });
+  } finally {
+    await storage.close();
+  }
+}

@@ -1,0 +1,42 @@
+/**
+ * Saves now and then how far the log is committed, so that a server knows after a restart what no
+ * leader may take from it. The record is only a lower bound, and no write waits for it.
+ */
+import type { Storage } from "../../storage/index.ts";
+import type { Peer } from "../../zab/index.ts";
+import type { DiskQueue } from "./disk-queue.ts";
+
+const SAVE_EVERY_MS = 10_000;
+
+export class CommitRecord {
+  readonly #peer: Peer;
+  readonly #disk: DiskQueue;
+  readonly #storage: Storage;
+  #saved: bigint | undefined;
+  #dueAtMs: number | undefined;
+
+  constructor(peer: Peer, disk: DiskQueue, storage: Storage) {
+    this.#peer = peer;
+    this.#disk = disk;
+    this.#storage = storage;
+  }
+
+  tick(nowMs: number): void {
+    this.#dueAtMs ??= nowMs + SAVE_EVERY_MS;
+    if (nowMs < this.#dueAtMs || !this.#peer.isServing) return;
+    this.#dueAtMs = undefined;
+    void this.save();
+  }
+
+  /** Never fails: the next write to the log meets any fault of the disk. */
+  async save(): Promise<void> {
+    const { committedZxid: committed, branch } = this.#peer.standing;
+    const durable = this.#disk.durableZxid;
+    if (committed === undefined || durable === undefined || branch?.isAlone === true) return;
+    // A quorum may commit what this server's own disk does not have yet.
+    const committedZxid = committed < durable ? committed : durable;
+    if (committedZxid === this.#saved) return;
+    this.#saved = committedZxid;
+    await this.#storage.amendVolume({ committedZxid }).catch(() => undefined);
+  }
+}

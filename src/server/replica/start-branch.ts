@@ -1,0 +1,113 @@
+/**
+ * Keeps a start without the disk's voters from overruling them (decision 0032). Such a start begins
+ * a branch. When the voters are back and no client has written, the branch is taken back.
+ */
+import { randomUUID } from "node:crypto";
+import type { Logger } from "../../base/index.ts";
+import type { ServerConfig } from "../../config/index.ts";
+import { StorageError, type Storage } from "../../storage/index.ts";
+import { OpCode, decodeTxn, effectiveParts, formatHex } from "../../wire/index.ts";
+import type { BranchOrigin, Standing, VolumeRecord } from "../../wire/index.ts";
+import { newOrigin } from "../../zab/index.ts";
+import { readState } from "../reconfig/index.ts";
+import type { LoadedState } from "./load-state.ts";
+
+/** What a server logs by itself, or for clients that only read. */
+const OWN_TYPES: ReadonlySet<number> = new Set([
+  OpCode.createSession,
+  OpCode.closeSession,
+  OpCode.deleteContainer,
+]);
+
+interface Start {
+  readonly storage: Storage;
+  readonly config: ServerConfig;
+  readonly loaded: LoadedState;
+  readonly logger: Logger;
+}
+
+/** Drops the record of a restore, if ZooKeeper has served from its data since. */
+export function dropOutdated(volume: VolumeRecord, loaded: LoadedState): VolumeRecord {
+  const origin = volume.historyId === undefined ? newOrigin(volume) : undefined;
+  if (origin === undefined) return volume;
+  const isUnused = loaded.replayedCount === 0 && loaded.recovered.currentEpoch <= origin.epoch;
+  return isUnused ? volume : { ...volume, branch: undefined };
+}
+
+/** Returns the record for a start as the only voter. */
+export async function beginAlone(volume: VolumeRecord, start: Start): Promise<VolumeRecord> {
+  const { historyId, branch } = volume;
+  if (volume.isIncomplete || branch?.isAlone === true) return volume;
+  const { currentEpoch, acceptedEpoch, lastZxid } = start.loaded.recovered;
+  const before = { historyId, branch, currentEpoch, lastZxid };
+  const alone = { isSettled: false, ...branch, isAlone: true };
+  if (start.loaded.isEmpty || newOrigin(volume) !== undefined) {
+    return { ...volume, branch: { ...alone, before } };
+  }
+  if (!(await hadOtherVoters(volume, start))) return { ...volume, branch: alone };
+  start.logger.warn(
+    "This server runs alone, but its disk has served with other voters. If that is a mistake, " +
+      "stop it and give it their server.N lines: it rejoins by itself until a client writes here",
+    { fromZxid: formatHex(lastZxid) },
+  );
+  const key = randomUUID();
+  const from = { history: historyId ?? null, zxid: lastZxid, epoch: acceptedEpoch + 1 };
+  const origin: BranchOrigin = { cause: "alone", ...from, key, replaces: [] };
+  return { ...volume, historyId: key, branch: { isSettled: true, isAlone: true, origin, before } };
+}
+
+/**
+ * Takes back what a server has logged alone, unless a client has written. Returns the former
+ * history if it did; the caller must save its record, and load the state again. The accepted epoch
+ * stays, so that the next epoch is above all that clients have seen here.
+ */
+export async function takeBackAlone(
+  { branch }: VolumeRecord,
+  { storage, loaded, logger }: Start,
+): Promise<Standing | undefined> {
+  const before = branch?.before;
+  if (before === undefined) return undefined;
+  const { lastZxid } = loaded.recovered;
+  try {
+    if (!(await hasNoWrites(storage, before.lastZxid, lastZxid))) return undefined;
+    await storage.truncate(before.lastZxid);
+  } catch (error) {
+    if (error instanceof StorageError && error.code === "missing-snapshot") return undefined;
+    throw error;
+  }
+  await storage.saveCurrentEpoch(before.currentEpoch);
+  logger.info("No client has written while this server ran alone: it goes back to its history", {
+    zxid: formatHex(before.lastZxid),
+  });
+  return before;
+}
+
+async function hadOtherVoters({ branch }: VolumeRecord, start: Start): Promise<boolean> {
+  const { storage, config, loaded } = start;
+  const recorded = await storage.readActiveConfig();
+  // Only a reconfiguration or a recovery gives a list of members a version.
+  if (config.replicated && recorded !== null) return false;
+  if (branch !== undefined) return true;
+  if (config.replicated && config.configVersion > 0n) return false;
+  // The disk is from ZooKeeper or from 0.2.0, or has only followed them.
+  const servers = [...(readState(recorded ?? loaded.configText)?.servers.values() ?? [])];
+  const others = servers.filter(({ sid, role }) => sid !== config.myId && role === "participant");
+  return servers.length > 1 && others.length > 0;
+}
+
+/** Whether the log has all transactions after `from` up to `to`, and no write of a client. */
+async function hasNoWrites(storage: Storage, from: bigint, to: bigint): Promise<boolean> {
+  if (to <= from) return to === from;
+  const log = await storage.openHistory(from);
+  if (log === null) return false;
+  try {
+    if (log.position !== from) return false;
+    for (let txns = await log.read(); txns.length > 0; txns = await log.read()) {
+      const parts = txns.flatMap(({ payload }) => effectiveParts(decodeTxn(payload).txn));
+      if (parts.some(({ type }) => !OWN_TYPES.has(type))) return false;
+    }
+    return log.position === to;
+  } finally {
+    await log.close();
+  }
+}

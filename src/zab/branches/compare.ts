@@ -1,0 +1,67 @@
+/**
+ * Compares the histories of two servers by their branches (decision 0032). Epochs and zxids rank
+ * the servers of one history; between two histories they mean nothing.
+ */
+import type { BranchOrigin, Standing } from "../../wire/index.ts";
+
+/** Whether the votes of two servers count for each other. */
+export function mayVoteTogether(a: Standing, b: Standing): boolean {
+  // A disk without transactions fits every history, as long as it cannot win against it.
+  if (a.lastZxid <= 0n && a.currentEpoch <= b.currentEpoch) return true;
+  if (b.lastZxid <= 0n && b.currentEpoch <= a.currentEpoch) return true;
+  return isOneHistory(a, b);
+}
+
+/** Whether a learner may take over the history of a leader. */
+export function mayFollow(learner: Standing, leader: Standing): boolean {
+  if (learner.lastZxid <= 0n) return true;
+  // An only voter has observers, and wins no election against them.
+  const branch = leader.branch && { ...leader.branch, isAlone: false };
+  return isOneHistory(learner, { ...leader, branch }) && !isLater(learner, leader);
+}
+
+/**
+ * Whether two voters begin one branch, and `a` has brought more of the former history. That is so
+ * after an undo, where each voter goes back to its own files.
+ */
+export function isLater(a: Standing, b: Standing): boolean {
+  const [ours, theirs] = [newOrigin(a), newOrigin(b)];
+  return ours !== undefined && ours.key === theirs?.key && ours.zxid > theirs.zxid;
+}
+
+/** Whether `own` was restored with the voters that have begun the branch of `leader` without it. */
+export function isLatecomer(own: Standing, { historyId = "", branch }: Standing): boolean {
+  const origin = newOrigin(own);
+  if (origin === undefined || origin.key !== branch?.origin?.key) return false;
+  return !origin.replaces.includes(historyId);
+}
+
+/** Whether a person has accepted the loss of `own` by making the branch of `leader`. */
+export function isReplaced(own: Standing, leader: Standing): boolean {
+  const origin = leader.branch?.origin;
+  if (origin === undefined || origin.cause === "alone" || newOrigin(own) !== undefined)
+    return false;
+  if (own.historyId === undefined) return own.currentEpoch < origin.epoch;
+  return origin.replaces.includes(own.historyId);
+}
+
+/** Returns the origin of a branch that no quorum is known to have begun. */
+export function newOrigin({ branch }: Pick<Standing, "branch">): BranchOrigin | undefined {
+  return branch?.isSettled === false ? branch.origin : undefined;
+}
+
+function isOneHistory(a: Standing, b: Standing): boolean {
+  if (a.historyId !== undefined && a.historyId === b.historyId) return true;
+  const [ours, theirs] = [newOrigin(a), newOrigin(b)];
+  if (ours !== undefined && theirs !== undefined) return ours.key === theirs.key;
+  const isNamed = (one: Standing): boolean => one.branch?.isSettled === true;
+  if ((isNamed(a) || ours !== undefined) && (isNamed(b) || theirs !== undefined)) return false;
+  return mayInclude(a, b) && mayInclude(b, a);
+}
+
+/** Whether the branch of `one` can be that of a server whose name, if any, proves nothing. */
+function mayInclude({ branch, lastZxid }: Standing, other: Standing): boolean {
+  // Only a copy of the disk has what a single server has made.
+  if (branch?.isAlone === true) return other.lastZxid === lastZxid;
+  return other.currentEpoch >= (branch?.origin?.epoch ?? 0);
+}

@@ -1,0 +1,113 @@
+/**
+ * The name of a history, and the branch that makes it binding (decision 0032). A leader whose disk
+ * has no name gives one, and learners adopt their leader's before they enter its epoch. Once a
+ * quorum has done so, the name is settled.
+ *
+ * Invariant: a server has settled the name before it logs a proposal that it may acknowledge. So
+ * every quorum has a server with the settled name, if anything was committed under it.
+ */
+import { joinReplaces, type Branch, type Standing, type VolumeRecord } from "../../wire/index.ts";
+import { discardHistory, isSoleVoter, saveVolume, type PeerContext } from "../peer-context.ts";
+import { newOrigin } from "./compare.ts";
+
+/** Returns this server's history, as others see it. */
+export function standingOf(context: PeerContext): Standing {
+  const { volume, currentEpoch, history, committedZxid } = context;
+  const branch = volume.branch && { ...volume.branch, before: undefined };
+  const { historyId } = volume;
+  return { historyId, branch, currentEpoch, lastZxid: history.last, committedZxid };
+}
+
+/** Returns the field for a vote or a handshake. A peer that cannot name a history sends none. */
+export function toldStanding(context: PeerContext): { readonly standing?: Standing } {
+  return context.newHistoryId === undefined ? {} : { standing: standingOf(context) };
+}
+
+/**
+ * Names the history of a leader, before any learner hears of it.
+ *
+ * @param voters what the other voters of its quorum have told of their histories.
+ */
+export function nameHistory(context: PeerContext, voters: ReadonlyMap<bigint, Standing>): void {
+  const { volume, newHistoryId, sid } = context;
+  if (newHistoryId === undefined || volume.branch?.isSettled === true) return;
+  const told = [...voters.values()];
+  const historyId = volume.historyId ?? newHistoryId;
+  const origin = newOrigin(volume);
+  const named = told.find(({ branch }) => branch?.isSettled === true);
+  if (origin !== undefined) {
+    const others = told.flatMap((one) => newOrigin(one)?.replaces ?? []);
+    const joined = { ...origin, replaces: joinReplaces(...others, ...origin.replaces) };
+    const branch = { ...volume.branch, isSettled: false, origin: joined };
+    saveVolume(context, { historyId, branch });
+  } else if (named?.branch !== undefined) {
+    // This server got the history from a leader that passes on no branch.
+    saveVolume(context, { historyId: named.historyId, branch: shared(named.branch) });
+  } else {
+    const mask = [sid, ...voters.keys()].reduce((all, one) => all | context.voters.bit(one), 0);
+    // Servers that store no branch could later elect a leader that gives another name.
+    const isBinding = context.voters.isQuorum(mask, "epoch");
+    const branch = volume.branch ?? (isBinding ? { isSettled: false } : undefined);
+    if (historyId === volume.historyId && branch === volume.branch) return;
+    saveVolume(context, { historyId, branch });
+  }
+}
+
+/** Adopts the name and the branch of a leader, with its history. */
+export function adoptHistory(
+  context: PeerContext,
+  { historyId: theirs, branch: theirBranch }: Pick<Standing, "historyId" | "branch">,
+): void {
+  const { historyId: own, branch: ownBranch } = context.volume;
+  const historyId = theirs ?? own;
+  const isKept = historyId === own && ownBranch?.isSettled === true;
+  if (isKept && ownBranch.isAlone !== true) return;
+  const taken = isKept ? ownBranch : theirBranch;
+  if (historyId === own && taken === undefined && ownBranch === undefined) return;
+  saveVolume(context, { historyId, branch: taken && shared(taken) });
+}
+
+/** Drops the name of a disk without transactions, before it gets those of another history. */
+export function forgetOtherName(context: PeerContext, theirs: string | undefined): void {
+  const { volume, history } = context;
+  if (history.last > 0n || volume.branch === undefined || volume.historyId === theirs) return;
+  saveVolume(context, { historyId: undefined, branch: undefined });
+}
+
+/** Settles the name, because a quorum has stored it. Cheap if there is nothing to do. */
+export function settleHistory(context: PeerContext): void {
+  const { branch, givesWay } = context.volume;
+  const isShared = branch?.isAlone === true && !isSoleVoter(context);
+  if (branch?.isSettled !== false && !isShared && givesWay !== true) return;
+  const settled = branch && { ...(isShared ? shared(branch) : branch), isSettled: true };
+  saveVolume(context, { branch: settled, givesWay: undefined });
+}
+
+/** Joins a branch whose first quorum has formed without this server, which has no vote till then. */
+export function joinLate(context: PeerContext, { historyId, branch }: Standing): void {
+  saveVolume(context, { isIncomplete: true, historyId, branch: branch && shared(branch) });
+}
+
+/** Sets the history aside, whose loss a person has accepted, to get a leader's. */
+export function giveWay(context: PeerContext, reason = "'ensemble rejoin' was run"): void {
+  discardHistory(context, reason);
+  saveVolume(context, { historyId: undefined, branch: undefined, givesWay: undefined });
+  context.rejection = undefined;
+}
+
+/** Returns the record of a survivor that goes on as the only voter, from `zxid` in a new `epoch`. */
+export function recoveredVolume(
+  volume: VolumeRecord,
+  { name, zxid, epoch }: { readonly name: string; readonly zxid: bigint; readonly epoch: number },
+): VolumeRecord {
+  const { historyId: history = null, branch: { origin: former, before } = {} } = volume;
+  // The other voters are on the history that this server had with them.
+  const replaces = joinReplaces(...(former?.replaces ?? []), before?.historyId, history);
+  const origin = { cause: "recovery", history, zxid, epoch, key: name, replaces } as const;
+  const branch = { isSettled: true, isAlone: true, origin };
+  return { ...volume, historyId: name, branch, givesWay: undefined };
+}
+
+function shared({ isSettled, origin }: Branch): Branch {
+  return { isSettled, origin };
+}

@@ -1,0 +1,106 @@
+/**
+ * What a server has heard of the other voters' histories since its last role. It decides whose
+ * votes count, who may be elected, and whether this server gives way to another branch.
+ */
+import { PeerState, type Notification, type Standing } from "../../wire/index.ts";
+import type { PeerContext } from "../peer-context.ts";
+import { isLatecomer, isLater, isReplaced, mayFollow, mayVoteTogether } from "./compare.ts";
+import { newOrigin } from "./compare.ts";
+import { giveWay, joinLate, standingOf } from "./naming.ts";
+
+interface Heard {
+  readonly standing: Standing;
+  readonly state: PeerState;
+}
+
+export class OtherVoters {
+  readonly #context: PeerContext;
+  readonly #heard = new Map<bigint, Heard>();
+
+  constructor(context: PeerContext) {
+    this.#context = context;
+  }
+
+  clear(): void {
+    this.#heard.clear();
+  }
+
+  /** Notes the sender of a vote, and returns whether its vote counts. */
+  hear(from: bigint, { standing: told, state, zxid, peerEpoch }: Notification): boolean {
+    // Of a server that tells nothing, only the history of its candidate is known.
+    const standing = told ?? { lastZxid: zxid, currentEpoch: Number(peerEpoch) };
+    const heard = { standing, state };
+    if (this.#context.configs.isMember(from)) this.#heard.set(from, heard);
+    return this.#fits(heard);
+  }
+
+  /** Whether a server has been heard on another branch. */
+  get hasStrangers(): boolean {
+    return [...this.#heard.values()].some((heard) => !this.#fits(heard));
+  }
+
+  /** A server that leads on another branch. */
+  get otherLeader(): { readonly sid: bigint; readonly standing: Standing } | undefined {
+    for (const [sid, heard] of this.#heard) {
+      if (heard.state === PeerState.leading && !this.#fits(heard)) return { sid, ...heard };
+    }
+    return undefined;
+  }
+
+  /** Whether another voter has brought more of the former history into this server's new branch. */
+  get isOutranked(): boolean {
+    if (newOrigin(this.#context.volume) === undefined) return false;
+    const own = standingOf(this.#context);
+    return [...this.#heard.values()].some(({ standing }) => isLater(standing, own));
+  }
+
+  /**
+   * Whether this server may stand for election. One whose history no quorum has seen waits for a
+   * quorum that fits it, because ZooKeeper servers would vote for any higher epoch.
+   */
+  get mayStand(): boolean {
+    const { volume } = this.#context;
+    if (volume.branch?.isAlone !== true && newOrigin(volume) === undefined) return true;
+    const isSupporter = (heard: Heard): boolean =>
+      heard.standing.lastZxid >= 0n && this.#fits(heard);
+    return !this.isOutranked && this.#isQuorum(isSupporter, true);
+  }
+
+  /** Whether a vote for another server counts. An empty disk may pass on one from any branch. */
+  mayElect(sid: bigint): boolean {
+    const { refused, nowMs } = this.#context;
+    if (refused?.leader === sid && nowMs < refused.untilMs) return false;
+    const heard = this.#heard.get(sid);
+    return heard === undefined || this.#fits(heard);
+  }
+
+  /** Gives way to the leader of another branch if a person has decided so; returns whether. */
+  giveWay(): boolean {
+    const context = this.#context;
+    const leader = this.otherLeader?.standing;
+    if (leader === undefined) return false;
+    const own = standingOf(context);
+    const isServed =
+      leader.branch?.isSettled === true &&
+      this.#isQuorum(({ standing }) => standing.historyId === leader.historyId, false);
+    if (isServed && isLatecomer(own, leader)) joinLate(context, leader);
+    else if (isServed && isReplaced(own, leader)) {
+      giveWay(context, `A quorum has replaced it by a ${leader.branch.origin?.cause ?? "branch"}`);
+    } else if (context.volume.givesWay === true) giveWay(context);
+    else return false;
+    return true;
+  }
+
+  #fits({ standing, state }: Heard): boolean {
+    const own = standingOf(this.#context);
+    return state === PeerState.looking ? mayVoteTogether(own, standing) : mayFollow(own, standing);
+  }
+
+  #isQuorum(counts: (heard: Heard) => boolean, withOwn: boolean): boolean {
+    const { sid, configs } = this.#context;
+    let mask = withOwn ? configs.electors.bit(sid) : 0;
+    for (const [voter, heard] of this.#heard)
+      if (counts(heard)) mask |= configs.electors.bit(voter);
+    return configs.electors.isQuorum(mask, "election");
+  }
+}
