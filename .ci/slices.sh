@@ -89,6 +89,7 @@ slice pods-tools "${vitest[@]}" test/cluster/{console,plugin,tutorial}.test.ts
 slice pods-members "${vitest[@]}" test/cluster/{members,memory,volumes}.test.ts
 slice pods-lost-nodes "${vitest[@]}" test/cluster/lost-nodes.test.ts
 slice pods-restores "${vitest[@]}" test/cluster/{restores,stores}.test.ts
+slice pods-copies "${vitest[@]}" test/cluster/copies.test.ts
 slice pods-security "${vitest[@]}" test/cluster/{cert-manager,secrets,tls}.test.ts
 slice pods-migration "${vitest[@]}" test/cluster/{adopt,image-line,import}.test.ts
 slice pods-release "${vitest[@]}" test/cluster/release.test.ts

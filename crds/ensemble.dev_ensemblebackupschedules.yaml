@@ -124,7 +124,8 @@ spec:
                       maxItems: 100
                       description: >-
                         Other ended archives that this retention covers. It always covers those from
-                        before this Ensemble's restores and recoveries.
+                        before this Ensemble's restores and recoveries. Ignored if the Ensemble
+                        began with copied volumes.
                       x-kubernetes-list-type: atomic
                   description: >-
                     How long moments stay restorable. Without any of these fields, nothing is ever

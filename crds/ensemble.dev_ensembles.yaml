@@ -1320,6 +1320,23 @@ spec:
                         - voters
                         - epoch
                       description: Present if the voters switched to the archived data together.
+                    copiedFrom:
+                      type: object
+                      properties:
+                        ensemble:
+                          type: string
+                          maxLength: 320
+                          minLength: 1
+                          description: The namespace and name of that Ensemble.
+                        ensembleUid:
+                          type: string
+                          maxLength: 64
+                          minLength: 1
+                          description: Its identity.
+                      required:
+                        - ensemble
+                        - ensembleUid
+                      description: Present if the ensemble began with copies of another's volumes.
                     others:
                       type: array
                       items:
@@ -1346,7 +1363,9 @@ spec:
                     - survivor
                     - lostEnsembleUid
                     - zxid
-                  description: The last recovery from the loss of a quorum, or the last restore of an archive.
+                  description: >-
+                    The last recovery from the loss of a quorum, restore of an archive, or copy of
+                    volumes.
                 staging:
                   type: object
                   properties:

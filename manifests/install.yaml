@@ -1330,6 +1330,23 @@ spec:
                         - voters
                         - epoch
                       description: Present if the voters switched to the archived data together.
+                    copiedFrom:
+                      type: object
+                      properties:
+                        ensemble:
+                          type: string
+                          maxLength: 320
+                          minLength: 1
+                          description: The namespace and name of that Ensemble.
+                        ensembleUid:
+                          type: string
+                          maxLength: 64
+                          minLength: 1
+                          description: Its identity.
+                      required:
+                        - ensemble
+                        - ensembleUid
+                      description: Present if the ensemble began with copies of another's volumes.
                     others:
                       type: array
                       items:
@@ -1356,7 +1373,9 @@ spec:
                     - survivor
                     - lostEnsembleUid
                     - zxid
-                  description: The last recovery from the loss of a quorum, or the last restore of an archive.
+                  description: >-
+                    The last recovery from the loss of a quorum, restore of an archive, or copy of
+                    volumes.
                 staging:
                   type: object
                   properties:
@@ -2175,7 +2194,8 @@ spec:
                       maxItems: 100
                       description: >-
                         Other ended archives that this retention covers. It always covers those from
-                        before this Ensemble's restores and recoveries.
+                        before this Ensemble's restores and recoveries. Ignored if the Ensemble
+                        began with copied volumes.
                       x-kubernetes-list-type: atomic
                   description: >-
                     How long moments stay restorable. Without any of these fields, nothing is ever

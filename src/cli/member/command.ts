@@ -10,6 +10,7 @@ import { hashText } from "../../base/index.ts";
 import type { ServerConfig, Variables } from "../../config/index.ts";
 import {
   RestoreFollower,
+  findHome,
   followSettings,
   readMemberSource,
   TEXT_BYTES_MAX,
@@ -63,13 +64,18 @@ export function registerMember(program: Command, deps: MemberDeps): void {
     if (deps.podUid !== null && !isEnsembleId(deps.podUid)) {
       return command.error(`error: expected the uid of a pod in POD_UID, found '${deps.podUid}'`);
     }
-    await runMember(id, flags, deps);
+    await runMember(id, { ...flags, name }, deps);
   });
 }
 
-async function runMember(id: number, flags: MemberFlags, deps: MemberDeps): Promise<void> {
+async function runMember(
+  id: number,
+  flags: MemberFlags & { readonly name: string },
+  deps: MemberDeps,
+): Promise<void> {
   const stopWanted = whenStopWanted(flags, deps);
   const logger = deps.createLogger({ file: flags.logFile ?? null, level: flags.logLevel });
+  const home = await findHome(flags.config, { id, pod: flags.name });
   const order = await openMounted(flags.config).readText("recovery", TEXT_BYTES_MAX);
   if (flags.recovery !== undefined || order !== null) {
     // Loaded only here: it contains the code that reads a server's data, and recoveries are rare.
@@ -80,6 +86,7 @@ async function runMember(id: number, flags: MemberFlags, deps: MemberDeps): Prom
     flags.config,
     id,
     flags.listedAddresses,
+    home,
   );
   logger.info("Configuration is written", { server: String(id), file, isFounding });
   const source = readMemberSource(deps.env);

@@ -129,7 +129,7 @@ const RETENTION = group(
     monthly: whole("Keep one backup of each of the last months.", [0, COUNT_MAX]),
     formerArchives: optionalList(
       "Other ended archives that this retention covers. It always covers those from before this " +
-        "Ensemble's restores and recoveries.",
+        "Ensemble's restores and recoveries. Ignored if the Ensemble began with copied volumes.",
       matching("The name of an archive.", 100, {
         pattern: "^[A-Za-z0-9_][A-Za-z0-9_.-]*(~[0-9]+)?$",
         expected: "the name of an archive, as in the status of the store",

@@ -58,7 +58,7 @@ const TABLE = {
         status: "True",
         meaning:
           "The ensemble is being rebuilt from its survivor, with the consent in " +
-          "`spec.recovery`.",
+          "`spec.recovery`, or from copied volumes.",
       },
       Scaling: { status: "True", meaning: "Members are being added or removed, one at a time." },
       Rolling: { status: "True", meaning: "Pods are being replaced, one at a time." },

@@ -140,7 +140,7 @@ export const FEATURE_CONDITIONS = {
   Recovered: {
     meaning:
       "The ensemble continued with the data of one member after the loss of its quorum. " +
-      "Present only after `spec.recovery` was set.",
+      "Present only after `spec.recovery` was set, after a restore, and in a copy.",
     reasons: {
       Recovered: {
         status: "True",
@@ -148,7 +148,8 @@ export const FEATURE_CONDITIONS = {
       },
       Recovering: {
         status: "False",
-        meaning: "The survivor starts a new ensemble, or the members switch to restored data.",
+        meaning:
+          "The survivor or a copy starts a new ensemble, or the members switch to restored data.",
       },
       NothingLost: {
         status: "False",

@@ -43,7 +43,7 @@ export const RECOVERY_SCHEMA = choice(
 
 /** `status.recovery` */
 export const RECOVERY_STATUS = open(
-  "The last recovery from the loss of a quorum, or the last restore of an archive.",
+  "The last recovery from the loss of a quorum, restore of an archive, or copy of volumes.",
   {
     survivor: required(int64("The id of the survivor.")),
     lostEnsembleUid: required(text("The identity that the ensemble had before.", 64)),
@@ -57,6 +57,10 @@ export const RECOVERY_STATUS = open(
     staged: open("Present if the voters switched to the archived data together.", {
       voters: required(optionalList("Their ids.", int64("A server id."), 99)),
       epoch: required(int64("The highest epoch before.")),
+    }),
+    copiedFrom: open("Present if the ensemble began with copies of another's volumes.", {
+      ensemble: required(text("The namespace and name of that Ensemble.", 320)),
+      ensembleUid: required(text("Its identity.", 64)),
     }),
     others: keyedList(
       "The last known state of the others, by ascending id.",

@@ -1,13 +1,15 @@
 /**
  * Creates, updates and deletes the objects behind a backup object. Objects of somebody else with
- * the same names stay untouched.
+ * the same names stay untouched. Those with our labels and no owner are taken over: a restored
+ * namespace has such objects.
  */
 import { KubeError } from "../../kube/index.ts";
 import type { KubeClient, KubeObject, Manifest, ObjectCache } from "../../kube/index.ts";
 import type { OptionalObject } from "../desired/backup-monitoring.ts";
+import { backupLabels } from "../desired/backup-pods.ts";
 import { AppliedChildren, marked } from "../objects/applied-children.ts";
 import { isOwnedBy } from "../objects/child-writer.ts";
-import { FreshReader } from "../objects/cluster-reader.ts";
+import { FreshReader, labelsOf, ownersOf } from "../objects/cluster-reader.ts";
 import { FIELD_MANAGER, MONITORING } from "../objects/resources.ts";
 import { OperatorError } from "../operator-error.ts";
 import { childType } from "./resources.ts";
@@ -99,7 +101,7 @@ export class OwnedChildren {
     for (const { kind, metadata } of children) {
       const type = childType(kind);
       const live = this.#cache.get(type, metadata);
-      if (live === undefined || !isOwnedBy(live, ownerUid)) continue;
+      if (live === undefined || !isOurs(live, ownerUid)) continue;
       const { uid } = live.metadata;
       await this.#client.delete(type, live.metadata, { uid, propagation: "Background" });
       this.#applied.forget(uid);
@@ -107,8 +109,16 @@ export class OwnedChildren {
   }
 }
 
+/** Whether an object is the child of this owner, or a child that has lost its owner. */
+export function isOurs(object: KubeObject, ownerUid: string): boolean {
+  if (ownersOf(object).length > 0) return isOwnedBy(object, ownerUid);
+  const labels = labelsOf(object.metadata);
+  const expected = Object.entries(backupLabels(object.metadata.name));
+  return expected.every(([key, value]) => labels[key] === value);
+}
+
 function assertOurs(object: KubeObject, ownerUid: string): void {
-  if (isOwnedBy(object, ownerUid)) return;
+  if (isOurs(object, ownerUid)) return;
   const what = `${object.kind} ${object.metadata.name}`;
   const problem = `${what} exists and belongs to somebody else: choose another name, or delete it`;
   throw new OperatorError("NAME_TAKEN", problem);

@@ -16,6 +16,7 @@ import { findStore, type BackupTools } from "./backup-context.ts";
 import { readOwner, readStatus, type Report } from "./backup-object.ts";
 import { findPod, resultOf } from "./backup-pods.ts";
 import { lookAtJob } from "./job-progress.ts";
+import { isOurs } from "./owned-children.ts";
 import { BACKUP, JOB, RESTORE, SCHEDULE } from "./resources.ts";
 import { parseListing, type StoreListing } from "./store-listing.ts";
 
@@ -51,7 +52,7 @@ export async function reconcileStore(object: KubeObject, tools: BackupTools): Pr
     .find((found) => found !== undefined);
   const digest = hashOf([store.spec, user?.metadata.uid, users.flatMap(newsOf).sort()]);
   const job = cache.get(JOB, { namespace, name: listingName(name) });
-  if (job !== undefined && isOwnedBy(job, uid)) return follow(job, { object, digest }, tools);
+  if (job !== undefined && isOurs(job, uid)) return follow(job, { object, digest }, tools);
   const pauseMs =
     status.triedFor !== digest ? PAUSE_MS_MIN : status.phase === "Listed" ? PAUSE_MS : RETRY_MS;
   const waitMs = Date.parse(status.triedTime ?? "") + pauseMs - timers.wallMs();

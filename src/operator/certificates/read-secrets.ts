@@ -5,10 +5,12 @@
 import { toUtf8 } from "../../base/index.ts";
 import { KubeError, SECRET, type KubeObject } from "../../kube/index.ts";
 import type { Owner } from "../desired/index.ts";
+import { homeOf } from "../desired/member-names.ts";
 import { memberTlsName, ownAuthorityName, requiredHost, tlsEntries } from "../desired/tls.ts";
 import type { TlsUse } from "../desired/tls.ts";
 import { assertOurs } from "../objects/child-writer.ts";
 import { annotationsOf, type ClusterReader } from "../objects/cluster-reader.ts";
+import { HOME } from "../objects/resources.ts";
 import { OperatorError } from "../operator-error.ts";
 import { StoreError, checkStores, parseStores, type StoreEntries, type Stores } from "./stores.ts";
 
@@ -30,11 +32,11 @@ export interface Mounted extends Stores {
 export interface TlsSecrets {
   /** The operator's own two Secrets, as far as they exist. */
   readonly objects: Readonly<Record<"authority" | "members", KubeObject | undefined>>;
-  /** Null if it is missing, damaged or not needed. */
+  /** Null if it is missing, damaged, copied or not needed. */
   readonly authority: Stores | null;
   /** Null for a source that is missing or unusable. */
   readonly sources: Readonly<Record<TlsUse, Source | null>>;
-  /** Null if the Secret is missing or damaged. */
+  /** Null if the Secret is missing, damaged or copied. */
   readonly mounted: Readonly<Record<TlsUse, Mounted>> | null;
   /** True if an own Secret cannot be read or belongs to somebody else. Nothing is written then. */
   readonly isBlocked: boolean;
@@ -80,7 +82,7 @@ export async function readTlsSecrets(
     members: await read(memberTlsName(ensemble), ours),
   };
   const isBlocked = problems.length > 0;
-  const authority = parseOwn(objects.authority, AUTHORITY_ENTRIES);
+  const authority = parseOwn(unlessCopied(objects.authority, owner), AUTHORITY_ENTRIES);
   const readSource = async (use: TlsUse): Promise<Source | null> => {
     const secretName = ensemble.spec.tls[use]?.secretName;
     if (secretName === undefined) {
@@ -91,8 +93,14 @@ export async function readTlsSecrets(
     return stores === undefined ? null : { ...stores, secretName, isOwn: false };
   };
   const sources = { quorum: await readSource("quorum"), client: await readSource("client") };
-  const mounted = parseMounted(objects.members);
+  const mounted = parseMounted(unlessCopied(objects.members, owner));
   return { objects, authority, sources, mounted, isBlocked, problems: [...new Set(problems)] };
+}
+
+/** A copy must not use the keys of its source. The Secrets of 0.2.0 do not name their Ensemble. */
+function unlessCopied(secret: KubeObject | undefined, { ensemble }: Owner): KubeObject | undefined {
+  const madeFor = noteOf(secret, HOME) || ensemble.status?.recovery?.copiedFrom?.ensemble;
+  return madeFor === undefined || madeFor === homeOf(ensemble.metadata) ? secret : undefined;
 }
 
 export function needsOwnAuthority({ ensemble }: Pick<Owner, "ensemble">): boolean {

@@ -7,6 +7,7 @@ import { assertDefined } from "../../base/index.ts";
 import { SECRET, type KubeClient, type KubeObject } from "../../kube/index.ts";
 import { TLS_DEFAULTS } from "../api/tls-schema.ts";
 import { buildChild, type Labels, type Owner } from "../desired/child.ts";
+import { homeOf } from "../desired/member-names.ts";
 import {
   ARCHIVER_ENTRY,
   TLS_USES,
@@ -19,6 +20,7 @@ import {
 } from "../desired/tls.ts";
 import { renderSettings } from "../member-settings.ts";
 import { annotationsOf } from "../objects/cluster-reader.ts";
+import { HOME } from "../objects/resources.ts";
 import type { CertificateAction } from "../plan/ensemble-action.ts";
 import { issueLeaf, issueRoot } from "./issue.ts";
 import { TLS_NOTES, type Mounted, type Source, type TlsSecrets } from "./read-secrets.ts";
@@ -43,8 +45,14 @@ interface SecretContent {
 /** @throws KubeError, with CONFLICT or ALREADY_EXISTS if somebody else has written meanwhile. */
 export function writeTlsSecret(action: CertificateAction, context: WriteContext): Promise<void> {
   const { objects, mounted } = context.secrets;
+  // Only what is made anew has nothing of a source in it.
+  const home = homeOf(context.owner.ensemble.metadata);
+  const named = (content: SecretContent): SecretContent =>
+    action.kind === "changeStores"
+      ? content
+      : { ...content, annotations: { ...content.annotations, [HOME]: home } };
   if (action.kind === "createAuthority") {
-    return put(createAuthority(context), objects.authority, context);
+    return put(named(createAuthority(context)), objects.authority, context);
   }
   const storesOf = (use: TlsUse): Mounted => {
     if (action.kind === "createStores") {
@@ -53,7 +61,7 @@ export function writeTlsSecret(action: CertificateAction, context: WriteContext)
     const before = assertDefined(mounted, "Only existing stores are changed")[use];
     return use === action.use ? { ...before, ...changeOf(action, before, context) } : before;
   };
-  return put(formatMounted(storesOf, context.owner), objects.members, context);
+  return put(named(formatMounted(storesOf, context.owner)), objects.members, context);
 }
 
 function createAuthority({ owner: { ensemble }, nowMs }: WriteContext): SecretContent {

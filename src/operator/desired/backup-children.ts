@@ -81,12 +81,17 @@ export function buildArchiver(
   });
 }
 
-/** Returns the archives that have ended, and that the retention of a schedule covers. */
+/**
+ * Returns the archives that have ended, and that the retention of a schedule covers. Those from
+ * before a copy are its source's, and so is the list in a copied schedule.
+ */
 function formerArchives({ retention }: ScheduleSpec, { status }: Ensemble): string[] {
   if (retention.all === undefined) return [];
-  const { lostEnsembleUid = "", earlierEnsembleUids = [] } = status?.recovery ?? {};
-  const all = [lostEnsembleUid, ...earlierEnsembleUids, ...(retention.formerArchives ?? [])];
-  return all.filter((archive) => archive !== "");
+  const { lostEnsembleUid = "", earlierEnsembleUids = [], copiedFrom } = status?.recovery ?? {};
+  const own = [lostEnsembleUid, ...earlierEnsembleUids].filter((archive) => archive !== "");
+  if (copiedFrom === undefined) return [...own, ...(retention.formerArchives ?? [])];
+  const count = own.indexOf(copiedFrom.ensembleUid);
+  return count === -1 ? own : own.slice(0, count);
 }
 
 /** Returns the Job that takes a single backup. */

@@ -5,7 +5,7 @@
  *     members   the `server.N=…` lines of all members, by which a member finds the others if it is
  *               new or has lost its volume. A list on the volume is newer, and takes precedence.
  *     founders  only while the ensemble forms: the ids of the members that may form it
- *     recovery  only after a recovery or a restore: how to treat volumes from before
+ *     recovery  only after a recovery, a restore or a copy: how to treat volumes from before
  *     staging   only before the switch of a restore: the data that voters get onto their volumes
  *     switch    only during that switch: the voters take this data
  */

@@ -46,10 +46,23 @@ export function memberHost(ensemble: Ensemble, id: number): string {
   return `${podName(ensemble, id)}.${service}.${metadata.namespace}.svc.${spec.clusterDomain}`;
 }
 
-/** Returns the ensemble of a voter's `memberHost`, which may have a port; null for other hosts. */
+/** Returns the ensemble of a `memberHost`, which may have a port; null for other hosts. */
 export function ensembleOfHost(host: string): { namespace: string; name: string } | null {
-  const [, name, namespace] = /^([^.]+)-\d+\.\1-members\.([^.]+)\.svc\b/u.exec(host) ?? [];
+  const [, name, namespace] = MEMBER_HOST.exec(host) ?? [];
   return name === undefined || namespace === undefined ? null : { namespace, name };
+}
+
+const MEMBER_HOST = /^([^.]+)(?:-observers)?-\d+\.\1-members\.([^.]+)\.svc\b/u;
+
+/** Returns `namespace/name`, which tells an ensemble from its copies in the same cluster. */
+export function homeOf({ namespace, name }: Ensemble["metadata"]): string {
+  return `${namespace}/${name}`;
+}
+
+/** Returns the `homeOf` the ensemble that has these hosts; null if it is `home`, or none has. */
+export function otherHomeOf(hosts: readonly string[], home: string | null): string | null {
+  const homes = hosts.flatMap((host) => ensembleOfHost(host) ?? []).map(homeOf);
+  return homes.some((one) => one === home) ? null : (homes[0] ?? null);
 }
 
 /** Returns a member's `server.N` line, as used in server configurations and reconfigurations. */

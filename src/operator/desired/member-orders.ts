@@ -19,6 +19,15 @@ export interface RecoveryOrder {
     /** Where it gets archived data instead of its own; absent if it keeps its own. */
     readonly source?: string;
   } | null;
+  /** Whether the volumes of `lostUid` are copies, which keep their data. @default false */
+  readonly isCopy?: boolean;
+}
+
+/** The `Ensemble` that volumes were made for, and the identity that they have from it. */
+export interface CopySource {
+  /** Its `namespace/name`. */
+  readonly ensemble: string;
+  readonly ensembleUid: string;
 }
 
 /** The order to get archived data onto the volume, beside the data in use. */
@@ -38,8 +47,9 @@ export function isFormer(
   return uid === lostUid || earlierUids.includes(uid);
 }
 
-export function formatRecoveryOrder({ survivor, lostUid, earlierUids }: RecoveryOrder): string {
-  const lines = [`lostUid=${lostUid}`];
+export function formatRecoveryOrder(order: RecoveryOrder): string {
+  const { survivor, lostUid, earlierUids, isCopy = false } = order;
+  const lines = [`lostUid=${lostUid}`, ...(isCopy ? ["copy=true"] : [])];
   if (survivor !== null) {
     lines.push(`survivor=${survivor.sid}`, `zxid=${formatHex(survivor.zxid)}`);
     if (survivor.source !== undefined) lines.push(`source=${survivor.source}`);
@@ -49,7 +59,7 @@ export function formatRecoveryOrder({ survivor, lostUid, earlierUids }: Recovery
 }
 
 const RECOVERY_ORDER = new RegExp(
-  String.raw`^lostUid=(\S{1,64})\n` +
+  String.raw`^lostUid=(\S{1,64})\n(copy=true\n)?` +
     String.raw`(?:survivor=(\d{1,3})\nzxid=(0x[0-9a-f]{1,16})\n(?:source=(\S{1,1024})\n)?)?` +
     String.raw`(?:earlierUids=(\S+)\n)?$`,
   "u",
@@ -59,11 +69,24 @@ const RECOVERY_ORDER = new RegExp(
 export function parseRecoveryOrder(text: string): RecoveryOrder | null {
   const parts = RECOVERY_ORDER.exec(text);
   if (parts === null) return null;
-  const [, lostUid = "", sid, zxid, source, earlier] = parts;
+  const [, lostUid = "", copy, sid, zxid, source, earlier] = parts;
   const uids = { lostUid, ...(earlier === undefined ? {} : { earlierUids: earlier.split(",") }) };
+  if (copy !== undefined) return { ...uids, survivor: null, isCopy: true };
   if (sid === undefined || zxid === undefined) return { ...uids, survivor: null };
   const from = source === undefined ? {} : { source };
   return { ...uids, survivor: { sid: Number(sid), zxid: BigInt(zxid), ...from } };
+}
+
+/** Renders the last words of a member that has refused a copied volume. */
+export function formatCopyReport({ ensemble, ensembleUid }: CopySource): string {
+  return `The volume was made for Ensemble ${ensemble} (${ensembleUid})`;
+}
+
+/** Returns the source in a text that has a `formatCopyReport()`; null for any other text. */
+export function parseCopyReport(text: string): CopySource | null {
+  const report = /The volume was made for Ensemble (\S{1,320}) \(([\w.-]{1,64})\)/u;
+  const [, ensemble, ensembleUid = ""] = report.exec(text) ?? [];
+  return ensemble === undefined ? null : { ensemble, ensembleUid };
 }
 
 export function formatStagingOrder({ ensembleUid, source, checksum }: StagingOrder): string {

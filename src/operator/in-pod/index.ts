@@ -1,4 +1,5 @@
 /** Public API of `operator/in-pod/`: what a member does in its pod besides serving. */
+export { findHome } from "./copied-volume.ts";
 export { RestoreFollower } from "./follow-restore.ts";
 export { followSettings } from "./follow-settings.ts";
 export { readMemberSource } from "./member-source.ts";

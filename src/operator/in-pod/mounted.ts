@@ -39,10 +39,15 @@ export async function readSettings(mounted: Folder): Promise<MountedSettings> {
 }
 
 /** @throws ConfigError when there is no such file. */
-export async function readRequired(folder: Folder, name: string): Promise<string> {
+async function readRequired(folder: Folder, name: string): Promise<string> {
   const text = await folder.readText(name, TEXT_BYTES_MAX);
   if (text !== null) return text;
   throw new ConfigError({ file: folder.fileOf(name), expected: "a file of the operator's" });
+}
+
+/** Returns the members that the operator lists. @throws ConfigError */
+export async function readMembers(mounted: Folder): Promise<QuorumConfig> {
+  return parseMembers(await readRequired(mounted, "members"), mounted.fileOf("members"));
 }
 
 /** Parses the lines of the members. @throws ConfigError when they cannot be read. */

@@ -5,13 +5,14 @@
  * - A voter of a restored ensemble switches to the data that it has staged.
  * - The survivor's volume becomes the volume of the new ensemble, with the survivor as its only
  *   voter. If it is to get the data of an archive, it does so first.
+ * - The volumes of a copy keep their data, until the copy serves.
  * - Any other volume of the lost ensemble, and any used volume without an identity, is put aside,
  *   so that its member starts empty and without a vote.
  * - A volume with the new identity stays as it is, because an earlier start has prepared it. A
  *   crash in the middle leaves the old identity.
  *
  * A survivor is a quorum by itself. So while there is one, only pods that were created for the
- * recovery prepare their volumes.
+ * recovery prepare their volumes. So it is for a copy: older pods have the source's certificates.
  */
 import { EnsembleError, type Logger } from "../../base/index.ts";
 import { ConfigError, recoveredVersion } from "../../config/index.ts";
@@ -29,11 +30,12 @@ import { formatHex, formatQuorumConfig, makeQuorumConfig } from "../../wire/inde
 import type { QuorumConfig } from "../../wire/index.ts";
 import { isFormer, parseRecoveryOrder, parseSwitchOrder } from "../desired/member-orders.ts";
 import type { RecoveryOrder } from "../desired/member-orders.ts";
+import { takeCopy } from "./copied-volume.ts";
 import {
   TEXT_BYTES_MAX,
   openMounted,
   parseMembers,
-  readRequired,
+  readMembers,
   readSettings,
   type MountedSettings,
 } from "./mounted.ts";
@@ -86,6 +88,11 @@ export async function prepareForRecovery(
     return prepareSurvivor(mounted, survivor, restoring, fenced);
   }
   if (isUnused) return;
+  if (uid === order.lostUid && order.isCopy === true) {
+    await takeCopy(mounted, id, settings);
+    logger.warn("The volume is a copy, and has a new identity now", { from: uid, ensembleUid });
+    return;
+  }
   if (uid === order.lostUid && id === survivor?.sid) {
     return prepareSurvivor(mounted, survivor, restoring, fenced);
   }
@@ -104,7 +111,8 @@ async function readOrder(
   { ensembleUid: podsUid }: RecoveryOptions,
 ): Promise<RecoveryOrder | null> {
   const order = parseRecoveryOrder((await mounted.readText("recovery", TEXT_BYTES_MAX)) ?? "");
-  if (order?.survivor === null && (podsUid === undefined || isFormer(order, podsUid))) return order;
+  const isForAll = order?.survivor === null && order.isCopy !== true;
+  if (isForAll && (podsUid === undefined || isFormer(order, podsUid))) return order;
   if (podsUid === undefined) return null;
   if (ensembleId !== podsUid) {
     throw new ConfigError({
@@ -117,10 +125,6 @@ async function readOrder(
   if (order !== null) return order;
   const expected = "the operator's description of a recovery";
   throw new ConfigError({ file: mounted.fileOf("recovery"), expected });
-}
-
-async function readMembers(mounted: Folder): Promise<QuorumConfig> {
-  return parseMembers(await readRequired(mounted, "members"), mounted.fileOf("members"));
 }
 
 async function prepareSurvivor(

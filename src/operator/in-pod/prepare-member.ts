@@ -17,13 +17,8 @@ import { ConfigError } from "../../config/index.ts";
 import { Folder, nodeFiles, peekFolders } from "../../storage/index.ts";
 import { QuorumConfigError, formatQuorumConfig, parseQuorumConfig } from "../../wire/index.ts";
 import type { QuorumConfig, ServerSpec } from "../../wire/index.ts";
-import {
-  openMounted,
-  parseMembers,
-  readRequired,
-  readSettings,
-  TEXT_BYTES_MAX,
-} from "./mounted.ts";
+import { refuseCopy } from "./copied-volume.ts";
+import { openMounted, readMembers, readSettings, TEXT_BYTES_MAX } from "./mounted.ts";
 
 /** A server that is ready to start. */
 export interface PreparedMember {
@@ -40,21 +35,26 @@ export interface PreparedMember {
  *
  * @param configFolder - the folder that the operator writes.
  * @param mayMove - whether the operator's addresses replace those in the volume.
+ * @param home - the result of `findHome()`.
  * @throws ConfigError for settings that cannot be used, StorageError for files that cannot be
- *     accessed.
+ *     accessed, and for a volume that was made for another ensemble.
  */
 export async function prepareMember(
   configFolder: string,
   id: number,
   mayMove = false,
+  home: string | null = null,
 ): Promise<PreparedMember> {
   const mounted = openMounted(configFolder);
   const { text: settings, ...folders } = await readSettings(mounted);
   const data = new Folder(nodeFiles, path.resolve(folders.dataDir));
   await refuseMissing(data);
   const { isUnused, activeConfig } = await peekFolders(folders);
-  const listed = parseMembers(await readRequired(mounted, "members"), mounted.fileOf("members"));
+  const listed = await readMembers(mounted);
   const known = committedMembers(activeConfig);
+  if (known !== null && home !== null) {
+    await refuseCopy(folders, { stored: known, listed }, { id, home });
+  }
   const active =
     known !== null && mayMove ? await followAddresses(data.path, known, listed) : known;
   const members = withItself(active ?? listed, listed, {

@@ -28,6 +28,9 @@ export const FINALIZER = "ensemble.dev/volumes";
 /** Annotation of claims: the identity of the ensemble whose data their volumes have. */
 export const ENSEMBLE_UID = "ensemble.dev/ensemble-uid";
 
+/** Annotation of claims and of Secrets for TLS: the `namespace/name` that they were made for. */
+export const HOME = "ensemble.dev/made-for";
+
 /** Annotation of claims of an imported ensemble: the id of its first voting member. */
 export const FIRST_ID = "ensemble.dev/first-id";
 

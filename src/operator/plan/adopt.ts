@@ -77,7 +77,9 @@ export function findUnmarked(view: EnsembleView): MarkClaim | null {
     const claim = member.claims.find(
       (each) =>
         each.state === "bound" &&
-        (each.ensembleUid !== ensembleUid || lacksRenewal(each, recorded)),
+        (each.ensembleUid !== ensembleUid ||
+          each.lacksHome === true ||
+          lacksRenewal(each, recorded)),
     );
     if (claim !== undefined) return markOf(member, { ...claim, ensembleUid }, recorded);
   }

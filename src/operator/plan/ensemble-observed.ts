@@ -10,7 +10,7 @@
  */
 import type { ReasonOf } from "../api/conditions.ts";
 import type { TlsStatus } from "../api/status-schema.ts";
-import type { StagingOrder } from "../desired/member-orders.ts";
+import type { CopySource, StagingOrder } from "../desired/member-orders.ts";
 import type { ObservedCertificates, ReportedTls } from "./tls-observed.ts";
 
 /** The two sets of pods. */
@@ -37,8 +37,10 @@ export type ImportReading =
   /** The ensemble cannot be imported in its present state. */
   | { readonly kind: "problem"; readonly reason: ReasonOf<"Imported">; readonly message: string };
 
-/** A recovery from the loss of a quorum, or a restore, as it was recorded. */
+/** A recovery from the loss of a quorum, a restore or a copy, as it was recorded. */
 export interface RecordedRecovery {
+  /** Present if the ensemble began as a copy. Later recoveries and restores keep it. */
+  readonly copiedFrom?: CopySource;
   /** Where the survivor gets archived data; absent if it continues with its own. */
   readonly source?: string;
   /** Present if the voters had the archived data on their volumes, and switch to it together. */
@@ -152,6 +154,10 @@ export interface ObservedPod {
   /** Restarts of its container. */
   readonly restarts: number;
   readonly trouble: PodTrouble | null;
+  /** Present if its member has refused a volume that was made for another `Ensemble`. */
+  readonly copiedFrom?: CopySource | undefined;
+  /** True while a backup tool writes the files of its volume. */
+  readonly isBeingFilled?: boolean;
 }
 
 /** How a volume compares with the wanted size. */
@@ -179,6 +185,8 @@ export interface ObservedClaim {
   readonly ensembleUid: string | null;
   /** The last renewal, as marked on the claim; null without a mark. Absent outside Kubernetes. */
   readonly renewal?: Renewal | null;
+  /** True if the mark does not name this `Ensemble`, as those of 0.2.0 do not. */
+  readonly lacksHome?: boolean;
   readonly growth: ClaimGrowth;
   /** True if the user has asked to move the member, which gives up this volume. */
   readonly isToMove?: boolean;
@@ -312,4 +320,6 @@ export interface EnsembleObserved {
   readonly certificates?: ObservedCertificates | undefined;
   /** Why members could not start with the Secrets and files of the specification. @default none */
   readonly fileProblems?: readonly string[];
+  /** The other ensembles that claims and settings were written for. @default none */
+  readonly copiedFrom?: readonly CopySource[];
 }

@@ -21,10 +21,12 @@
  * 7. While TLS, an authority or SASL changes, any two members can connect to each other.
  * 8. A pod is removed without its node's word only after the leader and a majority have fenced it.
  * 9. No member is changed while it is known that members could not start again.
+ * 10. Volumes that were copied from another `Ensemble` serve only under a new identity.
  */
 import { findUnmarked, planRenewalMark } from "./adopt.ts";
 import { planCertificates } from "./certificates.ts";
 import { planChildren, planSizes } from "./children.ts";
+import { planCopy, planCopyCertificates } from "./copy.ts";
 import type { EnsembleStep } from "./ensemble-action.ts";
 import type { EnsembleObserved } from "./ensemble-observed.ts";
 import { isHealthy, membersToBe, nameMembers, viewEnsemble } from "./ensemble-view.ts";
@@ -84,8 +86,10 @@ const IMPORTING: readonly Part[] = [
 const RECOVERING: readonly Part[] = [
   planRecovered,
   planRestore,
+  planRecovery,
   planRenewalMark,
   planStop,
+  planCopyCertificates,
   planChildren,
   planClaimGrowth,
   planSizes,
@@ -169,7 +173,7 @@ function planPhase(view: EnsembleView): EnsembleStep {
     const begin = view.wanted.import === null ? planBeginning : planImportBeginning;
     return planTlsBeginning(view) ?? begin(view);
   }
-  for (const part of PARTS[phase]) {
+  for (const part of [planCopy, ...PARTS[phase]]) {
     const step = part(view);
     if (step !== null) return step;
   }

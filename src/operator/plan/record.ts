@@ -13,6 +13,16 @@ export function awaitsFirstData({ phase, recovery }: Recorded): boolean {
   return phase === null || (phase === "Recovering" && recovery?.lostUid === NO_IDENTITY);
 }
 
+/** Whether the last renewal of an ensemble is the one that made it a copy. */
+export function isCopy(recovery: RecordedRecovery | null): boolean {
+  return recovery !== null && recovery.copiedFrom?.ensembleUid === recovery.lostUid;
+}
+
+/** Whether an ensemble is a copy that has not served yet. */
+export function isCopying({ phase, recovery }: Recorded): boolean {
+  return phase === "Recovering" && isCopy(recovery);
+}
+
 /** Returns the record. Without a status, it says that nothing was created yet. */
 export function readRecord({ status }: Ensemble): Recorded {
   return {
@@ -35,8 +45,9 @@ export function readRecord({ status }: Ensemble): Recorded {
 function readRecovery(status: RecoveryStatus | undefined): RecordedRecovery | null {
   if (status === undefined) return null;
   const { survivor, lostEnsembleUid: lostUid, zxid, others = [], source, staged } = status;
-  const { earlierEnsembleUids: earlierUids } = status;
+  const { earlierEnsembleUids: earlierUids, copiedFrom } = status;
   return {
+    ...(copiedFrom && { copiedFrom }),
     ...(source === undefined ? {} : { source }),
     ...(staged === undefined ? {} : { staged }),
     ...(earlierUids === undefined ? {} : { earlierUids }),
@@ -51,7 +62,7 @@ function readRecovery(status: RecoveryStatus | undefined): RecordedRecovery | nu
 
 /** Returns a recovery as the status has it. */
 export function formatRecovery(recovery: RecordedRecovery): RecoveryStatus {
-  const { survivor, lostUid, zxid, others, source, staged, earlierUids } = recovery;
+  const { survivor, lostUid, zxid, others, source, staged, earlierUids, copiedFrom } = recovery;
   return {
     survivor,
     lostEnsembleUid: lostUid,
@@ -62,6 +73,7 @@ export function formatRecovery(recovery: RecordedRecovery): RecoveryStatus {
     }),
     ...(source === undefined ? {} : { source }),
     ...(staged === undefined ? {} : { staged }),
+    ...(copiedFrom && { copiedFrom }),
   };
 }
 
@@ -69,7 +81,10 @@ export function formatRecovery(recovery: RecordedRecovery): RecoveryStatus {
 const UIDS_MAX = 50;
 
 /** Returns the identities before the last recovery. Volumes that have them may come back. */
-function earlierUidsOf(last: RecordedRecovery | null): Pick<RecordedRecovery, "earlierUids"> {
+function earlierUidsOf(before: Recorded): Pick<RecordedRecovery, "earlierUids"> {
+  const { phase, ensembleUid, recovery: last } = before;
+  // Founders that turn out to be a copy have had an identity of their own.
+  if (phase === "Forming" && ensembleUid !== null) return { earlierUids: [ensembleUid] };
   if (last === null) return {};
   return { earlierUids: [last.lostUid, ...(last.earlierUids ?? [])].slice(0, UIDS_MAX) };
 }
@@ -121,12 +136,13 @@ function afterRecovery(
   // Only the source of a new ensemble changes. If its first member has data by now, it keeps that.
   if (recovery.lostUid === NO_IDENTITY && before.phase !== null) return { ...before, recovery };
   const staged = recovery.staged === undefined ? null : before.staging;
+  const { copiedFrom } = before.recovery ?? {};
   return {
     ...before,
     phase: "Recovering",
     ensembleUid: staged?.ensembleUid ?? makeUid(),
     sizes: sizes ?? before.sizes,
-    recovery: { ...recovery, ...earlierUidsOf(before.recovery) },
+    recovery: { ...(copiedFrom && { copiedFrom }), ...recovery, ...earlierUidsOf(before) },
     staging: null,
   };
 }

@@ -13,12 +13,14 @@ import { isMajority } from "../../base/index.ts";
 import { formatHex } from "../../wire/index.ts";
 import type { ReasonOf } from "../api/conditions.ts";
 import { planMarking } from "./adopt.ts";
+import { describeCopy } from "./copy.ts";
 import type { EnsembleStep } from "./ensemble-action.ts";
 import type { ObservedMember, Recorded, RecordedRecovery } from "./ensemble-observed.ts";
 import { hasQuorum, isToHibernate, memberOf, nameIds, sidsOf } from "./ensemble-view.ts";
 import type { EnsembleView } from "./ensemble-view.ts";
 import type { RecoveryConsent } from "./ensemble-wanted.ts";
 import { isKnown, lastZxidOf } from "./last-zxid.ts";
+import { isCopy, isCopying } from "./record.ts";
 import { describeRestore, recordedVoters } from "./restore.ts";
 
 /** The reason and message of the condition Recovered. */
@@ -30,9 +32,10 @@ export interface RecoveryFact {
 /** Returns the fact; null if a recovery was never requested. */
 export function describeRecovery(view: EnsembleView): RecoveryFact | null {
   const { wanted, observed } = view;
-  const { phase, recovery } = observed.recorded;
+  const { phase, recovery, ensembleUid } = observed.recorded;
   const consent = wanted.recovery;
-  if (phase === "Recovering" && recovery !== null) {
+  const isAsked = isCopying(observed.recorded) && consent?.ensembleUid === ensembleUid;
+  if (phase === "Recovering" && recovery !== null && !isAsked) {
     return { reason: "Recovering", message: describeLoss(recovery) };
   }
   if (recovery !== null && (consent === null || consent.ensembleUid === recovery.lostUid)) {
@@ -58,7 +61,7 @@ export function planStop({ observed }: EnsembleView): EnsembleStep | null {
   const isStopped = children.sizes.members === 0 && children.sizes.observers === 0;
   const stop: EnsembleStep = {
     action: { kind: "applyChildren", sizes: { members: 0, observers: 0 }, isFounding: false },
-    reason: "All members must stop before one of them continues alone",
+    reason: `All members must stop before ${isCopying(recorded) ? "the copy starts" : "one of them continues alone"}`,
     progress,
   };
   // Pods that run now may not know about the recovery. The update that announces it also ends them.
@@ -80,10 +83,11 @@ export function planStop({ observed }: EnsembleView): EnsembleStep | null {
 export function planSurvivor({ observed }: EnsembleView): EnsembleStep {
   const { recorded } = observed;
   const { survivor = "none", staged } = recorded.recovery ?? {};
+  const awaited = isCopying(recorded)
+    ? "a quorum of the copied volumes"
+    : `member ${survivor} to serve alone`;
   const reason =
-    staged === undefined
-      ? `Waiting for member ${survivor} to serve alone`
-      : describeSwitch(observed, staged.voters);
+    staged === undefined ? `Waiting for ${awaited}` : describeSwitch(observed, staged.voters);
   return { action: { kind: "wait" }, reason, progress: progressOf(recorded) };
 }
 
@@ -105,9 +109,9 @@ export function planRecovered(view: EnsembleView): EnsembleStep | null {
   const marking = planMarking(view, progressOf(recorded));
   if (marking !== null) return marking;
   const reason =
-    recovery?.staged === undefined
+    recovery?.staged === undefined && !isCopy(recovery)
       ? `Member ${recovery?.survivor ?? "none"} serves, and the others join it one by one`
-      : "A quorum serves the data of the archive";
+      : `A quorum serves the data of the ${isCopy(recovery) ? "copied volumes" : "archive"}`;
   return { action: { kind: "recordRunning" }, reason, progress: progressOf(recorded) };
 }
 
@@ -122,7 +126,8 @@ function findObstacle(view: EnsembleView, consent: RecoveryConsent): RecoveryFac
   const { phase, ensembleUid } = observed.recorded;
   if (wanted.isPaused) return { reason: "Paused", message: "The ensemble is paused" };
   if (isToHibernate(view)) return { reason: "Hibernated", message: "The ensemble is hibernated" };
-  if (phase !== "Running") {
+  // A copy of too few volumes has no quorum.
+  if (phase !== "Running" && !isCopying(observed.recorded)) {
     return { reason: "NothingLost", message: "The ensemble has not served yet" };
   }
   if (consent.ensembleUid !== ensembleUid) {
@@ -227,7 +232,8 @@ function recoveryOf(
 
 function describeLoss(recovery: RecordedRecovery): string {
   if (recovery.source !== undefined) return describeRestore(recovery);
-  const { survivor, zxid, others } = recovery;
+  const { survivor, zxid, others, copiedFrom } = recovery;
+  if (copiedFrom !== undefined && isCopy(recovery)) return describeCopy(copiedFrom);
   const known = others.map(
     (other) => `member ${other.sid} ${other.zxid === null ? "unknown" : formatHex(other.zxid)}`,
   );

@@ -106,7 +106,7 @@ function hasWantedCertificates({ observed: { certificates } }: EnsembleView): bo
   return certificates.stores?.every(({ source }) => !source.isNew) ?? false;
 }
 
-function waitForSecrets({ observed }: EnsembleView): EnsembleStep {
+export function waitForSecrets({ observed }: EnsembleView): EnsembleStep {
   const reason = observed.certificates?.problems.join("; ") || "The members need new certificates";
   return securing({ kind: "wait" }, reason);
 }

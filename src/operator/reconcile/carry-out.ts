@@ -6,7 +6,7 @@
 import { assertDefined } from "../../base/index.ts";
 import { KubeError, CLAIM, POD, STATEFUL_SET, type KubeClient } from "../../kube/index.ts";
 import { writeTlsSecret } from "../certificates/write-secrets.ts";
-import { podName } from "../desired/member-names.ts";
+import { homeOf, podName } from "../desired/member-names.ts";
 import type { MemberAccess } from "../members/member-access.ts";
 import type { AppliedChildren } from "../objects/applied-children.ts";
 import { putChild } from "../objects/child-writer.ts";
@@ -159,7 +159,12 @@ async function markClaim(
 ): Promise<void> {
   const { namespace } = ensemble.metadata;
   const { name, uid } = action;
-  const metadata = { namespace, name, uid, annotations: formatMarks(action) };
+  const metadata = {
+    namespace,
+    name,
+    uid,
+    annotations: formatMarks(action, homeOf(ensemble.metadata)),
+  };
   const manifest = { apiVersion: "v1", kind: CLAIM.kind, metadata };
   await client.apply(CLAIM, manifest, { fieldManager: MARK_MANAGER, force: true });
 }

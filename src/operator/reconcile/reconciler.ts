@@ -19,7 +19,7 @@ import type { EnsembleStep } from "../plan/ensemble-action.ts";
 import { viewEnsemble } from "../plan/ensemble-view.ts";
 import type { OfferedRestore } from "../plan/ensemble-wanted.ts";
 import { planEnsemble } from "../plan/index.ts";
-import { readRecord } from "../plan/record.ts";
+import { isCopy, readRecord } from "../plan/record.ts";
 import { membersToReload } from "../plan/settings.ts";
 import { carryOut, type OutwardAction } from "./carry-out.ts";
 import { readAdminPassword } from "./children/admin-secret.ts";
@@ -27,6 +27,7 @@ import type { ChildTrouble } from "./children/child-trouble.ts";
 import { assertNamesFree, type Subject } from "./children/live-children.ts";
 import { keepOptional } from "./children/optional-children.ts";
 import { markPods } from "./children/pod-marks.ts";
+import { labelCopies } from "./children/volumes.ts";
 import { releaseWithNamespace } from "./dying-namespace.ts";
 import {
   EnsembleMemories,
@@ -171,6 +172,9 @@ export class Reconciler {
     }
     if (!ensemble.spec.paused && !isBeingDeleted(object)) {
       this.#checkLead();
+      if (step.action.kind === "recordRecovery" && isCopy(step.action)) {
+        await labelCopies(ensemble, observation.observed.members, this.#options.client);
+      }
       await markPods(observation, this.#options.client, this.#options.timers.wallMs());
       await keepOptional(observation, memory, this.#options);
     }

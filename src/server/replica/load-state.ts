@@ -16,7 +16,7 @@ import {
 } from "../../tree/index.ts";
 import { encodeSnapshotBody, formatHex, formatQuorumConfig } from "../../wire/index.ts";
 import type { QuorumConfig } from "../../wire/index.ts";
-import { findLastSeen } from "../reconfig/index.ts";
+import { findLastSeen, readState } from "../reconfig/index.ts";
 import { treeDigestRecord } from "./snapshot-writer.ts";
 
 export interface LoadOptions {
@@ -158,6 +158,15 @@ export function writeConfigNode(tree: DataTree, active: QuorumConfig | null): st
   if (before === text) return before;
   tree.setConfig(Buffer.from(text, "utf8"), { zxid: active.version, timeMs: 0 });
   return before;
+}
+
+/**
+ * Replaces an older configuration that came with the leader's transactions. In a copy of an
+ * ensemble, it names the members of the source.
+ */
+export function renewConfigNode(tree: DataTree, active: QuorumConfig | null): void {
+  const inState = readState(tree.getNode(CONFIG_PATH)?.data?.toString("utf8") ?? "");
+  if (inState && active && inState.version < active.version) writeConfigNode(tree, active);
 }
 
 /**

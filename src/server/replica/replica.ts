@@ -28,7 +28,7 @@ import { checkReceivedRun } from "./received-txns.ts";
 import { ReplicatedTree, type FirstTree } from "./replicated-tree.ts";
 import { SnapshotWriter } from "./snapshot-writer.ts";
 import { StateReplacement } from "./state-replacement.ts";
-import { writeConfigNode } from "./load-state.ts";
+import { renewConfigNode, writeConfigNode } from "./load-state.ts";
 import { TreeRepair } from "./tree-repair.ts";
 import { Turns } from "./turns.ts";
 
@@ -242,6 +242,7 @@ export class Replica {
     } else if (event.kind === "role") {
       if (event.serving) this.#state.settled();
       else this.#repair.forget();
+      if (event.serving) renewConfigNode(this.tree, this.#options.load.activeConfig());
       if (event.role === "looking") this.#state.forgetProposals();
       this.ports.follow();
     } else if (event.kind === "tree-agreed") {

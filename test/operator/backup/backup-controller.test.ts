@@ -8,6 +8,7 @@ import type { EventNote, KubeObject } from "../../../src/kube/index.ts";
 import { BackupController } from "../../../src/operator/backup/index.ts";
 import { formatListing } from "../../../src/operator/backup/store-listing.ts";
 import { findWantedRestore } from "../../../src/operator/backup/wanted-restore.ts";
+import { backupLabels } from "../../../src/operator/desired/backup-pods.ts";
 import type { FakeApiServer, Json, Stored } from "../../kube/support/fake-api-server.ts";
 import { openFixture, type Fixture } from "../../kube/support/fixture.ts";
 import { settle } from "../../kube/support/manual-timers.ts";
@@ -499,6 +500,29 @@ test("retention covers the archives from before restores, and those that it name
   await until(() => archiverOf("zk").includes('"--former","b","--former","a","--former","z"'));
   await until(() => archiverOf("all").includes("--schedule"));
   expect(archiverOf("all")).not.toContain("--former");
+});
+
+test("a copy takes over the copied archiver, and prunes only its own archives", async () => {
+  const server = await open();
+  const labels = backupLabels("zk-archiver");
+  const metadata = { name: "zk-archiver", namespace: "default", labels };
+  const spec = { template: { spec: { containers: [{ args: ["--former", "a"] }] } } };
+  server.create("deployments", { apiVersion: "apps/v1", kind: "Deployment", metadata, spec });
+  const copiedFrom = { ensemble: "prod/zk", ensembleUid: "b" };
+  const past = { lostEnsembleUid: "c", earlierEnsembleUids: ["b", "a"], copiedFrom };
+  const status = {
+    ensembleUid: "d",
+    phase: "Running",
+    recovery: { survivor: 1, zxid: "0x5", ...past },
+  };
+  server.patch("ensembles", get("ensembles", "zk"), { status });
+  await settle();
+  const retention = { all: "7d", formerArchives: ["z"] };
+  create("EnsembleBackupSchedule", "zk", { ...SCHEDULE, retention });
+  await until(() => phaseOf("ensemblebackupschedules", "zk") === "Starting");
+  const archiver = JSON.stringify(get("deployments", "zk-archiver"));
+  expect(archiver.match(/"--former","\w"/gu)).toEqual(['"--former","c"']);
+  expect(archiver).toContain(get("ensemblebackupschedules", "zk").metadata.uid);
 });
 
 test("a full store makes an Event, and a deleted one stops its archiver", async () => {

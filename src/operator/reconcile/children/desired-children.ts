@@ -33,6 +33,8 @@ import type {
   RecordedRecovery,
   Sizes,
 } from "../../plan/ensemble-observed.ts";
+import { componentOf } from "../../plan/ensemble-view.ts";
+import { isCopy } from "../../plan/record.ts";
 import { memberContainerOf } from "../observe/observe-pods.ts";
 import { volumeSizesOf } from "./volumes.ts";
 
@@ -183,7 +185,11 @@ function rolesOf(decisions: ChildDecisions): Map<number, MemberRole> {
     for (const sid of [...recovery.others.map((other) => other.sid), ...sids]) {
       roles.set(sid, "observer");
     }
-    for (const sid of recovery.staged?.voters ?? [recovery.survivor]) roles.set(sid, "participant");
+    const voters = isCopy(recovery)
+      ? sids.filter((sid) => componentOf(sid) === "members")
+      : (recovery.staged?.voters ?? []);
+    for (const sid of voters.length > 0 ? voters : [recovery.survivor])
+      roles.set(sid, "participant");
     return roles;
   }
   if (committed === null) {
@@ -206,6 +212,7 @@ function orderOf({ isRecovering, recovery }: ChildDecisions): RecoveryOrder | nu
   const { survivor: sid, lostUid, zxid, source, earlierUids } = recovery;
   const survivor = { sid, zxid, ...(source === undefined ? {} : { source }) };
   const uids = { lostUid, ...(earlierUids === undefined ? {} : { earlierUids }) };
+  if (isCopy(recovery)) return { ...uids, survivor: null, isCopy: isRecovering };
   return { ...uids, survivor: isRecovering && recovery.staged === undefined ? survivor : null };
 }
 

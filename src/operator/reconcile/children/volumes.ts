@@ -7,10 +7,13 @@
 import { KubeError, CLAIM, type KubeClient, type KubeObject } from "../../../kube/index.ts";
 import type { Ensemble } from "../../api/index.ts";
 import { isLess } from "../../desired/index.ts";
+import { podName } from "../../desired/member-names.ts";
+import { componentLabels } from "../../desired/pod-template.ts";
 import { volumesOf, type VolumeSizes } from "../../desired/stateful-set.ts";
 import { FIELD_MANAGER } from "../../objects/resources.ts";
 import { OperatorError } from "../../operator-error.ts";
-import type { ClaimGrowth } from "../../plan/ensemble-observed.ts";
+import type { ClaimGrowth, ObservedMember } from "../../plan/ensemble-observed.ts";
+import { componentOf } from "../../plan/ensemble-view.ts";
 import type { GrowthRefusals } from "./growth-refusals.ts";
 
 interface ClaimFields {
@@ -148,6 +151,34 @@ export async function growClaim(
     refusals.add(uid, storage, wallMs);
     const problem = `Claim ${name} cannot grow to ${storage}: ${error.message}`;
     throw new OperatorError("GROWTH_REFUSED", problem, error);
+  }
+}
+
+/**
+ * Labels the claims that the pods of a copy use. A user has made them, and the operator sees only
+ * claims with labels.
+ */
+export async function labelCopies(
+  ensemble: Ensemble,
+  members: readonly ObservedMember[],
+  client: KubeClient,
+): Promise<void> {
+  const { namespace } = ensemble.metadata;
+  const options = { fieldManager: `${FIELD_MANAGER}/labels`, force: true };
+  for (const { sid, pod, claims } of members) {
+    const labels = componentLabels(
+      ensemble,
+      componentOf(sid) === "members" ? "member" : "observer",
+    );
+    for (const volume of pod === null ? [] : Object.keys(volumesOf(ensemble))) {
+      const name = `${volume}-${podName(ensemble, sid)}`;
+      if (claims.some((claim) => claim.name === name)) continue;
+      const fieldSelector = `metadata.name=${name}`;
+      for (const claim of (await client.list(CLAIM, { namespace, fieldSelector })).objects) {
+        const metadata = { namespace, name, uid: claim.metadata.uid, labels };
+        await client.apply(CLAIM, { apiVersion: "v1", kind: CLAIM.kind, metadata }, options);
+      }
+    }
   }
 }
 

@@ -6,7 +6,7 @@ import type { KubeObject } from "../../../kube/index.ts";
 import { API_VERSION, ENSEMBLE_KIND } from "../../api/ensemble.ts";
 import { readFields } from "../../api/index.ts";
 import { annotationsOf } from "../../objects/cluster-reader.ts";
-import { ENSEMBLE_UID, FIRST_ID } from "../../objects/resources.ts";
+import { ENSEMBLE_UID, FIRST_ID, HOME } from "../../objects/resources.ts";
 import type { EnsembleAction } from "../../plan/ensemble-action.ts";
 import type { ObservedClaim } from "../../plan/ensemble-observed.ts";
 import { formatRecovery, readRecord } from "../../plan/record.ts";
@@ -25,13 +25,13 @@ export function readMarks(claim: KubeObject): Marks {
   };
 }
 
-export function formatMarks({
-  ensembleUid,
-  firstSid,
-  renewal,
-}: Extract<EnsembleAction, { readonly kind: "markClaim" }>): Record<string, string> {
+export function formatMarks(
+  { ensembleUid, firstSid, renewal }: Extract<EnsembleAction, { readonly kind: "markClaim" }>,
+  home: string,
+): Record<string, string> {
   const record = renewal && { ...renewal, recovery: formatRecovery(renewal.recovery) };
   return {
+    [HOME]: home,
     ...(ensembleUid === null ? {} : { [ENSEMBLE_UID]: ensembleUid }),
     ...(firstSid === 1 ? {} : { [FIRST_ID]: String(firstSid) }),
     ...(record === undefined ? {} : { [RECOVERY]: JSON.stringify(record) }),

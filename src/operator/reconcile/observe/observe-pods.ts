@@ -4,13 +4,15 @@
  */
 import type { KubeObject } from "../../../kube/index.ts";
 import { FOREIGN_VOLUME_EXIT_CODE } from "../../../wire/index.ts";
+import { homeOf } from "../../desired/member-names.ts";
+import { parseCopyReport } from "../../desired/member-orders.ts";
 import { MEMBER_CONTAINER } from "../../desired/pod-template.ts";
 import { TLS_MOUNT } from "../../desired/tls.ts";
 import { annotationsOf } from "../../objects/cluster-reader.ts";
 import { isAbandoned, isBeingDeleted, labelsOf, ownersOf } from "../../objects/cluster-reader.ts";
 import { conditionOf, containerOf, isPodReady, statusOf } from "../../objects/pod-status.ts";
 import type { PodStatus } from "../../objects/pod-status.ts";
-import { MOVE } from "../../objects/resources.ts";
+import { HOME, MOVE } from "../../objects/resources.ts";
 import type { ObservedClaim, ObservedPod, PodTrouble } from "../../plan/ensemble-observed.ts";
 import { growthOf, type GrowthContext } from "../children/volumes.ts";
 import { readMarks } from "./claim-marks.ts";
@@ -53,7 +55,25 @@ export function observePod(
     isReady: isPodReady(pod),
     restarts: containerOf(status, MEMBER_CONTAINER)?.restartCount ?? 0,
     trouble: troubleOf(status),
+    ...copySignsOf(pod, status),
   };
+}
+
+/** The init container in which Velero waits until it has written a volume's files. */
+const FILLING_CONTAINER = "restore-wait";
+
+function copySignsOf(
+  pod: KubeObject,
+  status: PodStatus,
+): Pick<ObservedPod, "copiedFrom" | "isBeingFilled"> {
+  const { state, lastState } = containerOf(status, MEMBER_CONTAINER) ?? {};
+  const { exitCode, message = "" } = state?.terminated ?? lastState?.terminated ?? {};
+  const copiedFrom = exitCode === FOREIGN_VOLUME_EXIT_CODE ? parseCopyReport(message) : null;
+  const { initContainers = [] } = (pod["spec"] ?? {}) as { readonly initContainers?: Container[] };
+  const isBeingFilled =
+    initContainers.some(({ name }) => name === FILLING_CONTAINER) &&
+    conditionOf(status, "Initialized")?.status !== "True";
+  return { ...(copiedFrom && { copiedFrom }), ...(isBeingFilled && { isBeingFilled }) };
 }
 
 /** Whether a pod keeps running although its ensemble is gone. */
@@ -104,6 +124,7 @@ export function observeClaim(claim: KubeObject, context: GrowthContext): Observe
     uid,
     state: isBeingDeleted(claim) ? "terminating" : state,
     growth: growthOf(claim, context),
+    lacksHome: annotationsOf(claim)[HOME] !== homeOf(context.ensemble.metadata),
     isToMove: annotationsOf(claim)[MOVE] === "true",
     ...readMarks(claim),
   };

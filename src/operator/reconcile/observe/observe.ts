@@ -7,6 +7,7 @@ import type { Ensemble } from "../../api/index.ts";
 import { observeCertificates } from "../../certificates/observe-tls.ts";
 import { tlsOptionsOf } from "../../certificates/stores.ts";
 import { memberIdOf, renderMemberSettings } from "../../desired/index.ts";
+import { homeOf } from "../../desired/member-names.ts";
 import { needsOf, type MemberNeeds } from "../../member-file-problems.ts";
 import type { EnsembleTarget, MemberAccess } from "../../members/member-access.ts";
 import { operatorDigest } from "../../members/operator-digest.ts";
@@ -28,6 +29,7 @@ import type { ComparedChildren, LiveChildren, Subject } from "../children/live-c
 import { isOutgrown, type GrowthContext } from "../children/volumes.ts";
 import { isDownForLong } from "../status/degraded.ts";
 import { clientPortOf, declaredPortOf } from "./client-port.ts";
+import { findCopySources } from "./copy-sources.ts";
 import type { KnownNodes } from "./known-nodes.ts";
 import { withNodes } from "./observe-nodes.ts";
 import {
@@ -127,6 +129,7 @@ export async function observe(
     },
     committed,
     members,
+    copiedFrom: findCopySources(homeOf(name), claims, live.configMap),
     isDownForLong: isDownForLong(ensemble.status, wallMs),
     failedHandOvers: options.failedHandOvers(leader),
     importable: recorded.phase === null ? await readImportable(subject, options, signal) : null,

@@ -5,6 +5,7 @@ import type { Ensemble } from "../../api/index.ts";
 import { podName } from "../../desired/member-names.ts";
 import { ownAuthorityName } from "../../desired/tls.ts";
 import type { EnsembleAction, EnsembleStep } from "../../plan/ensemble-action.ts";
+import { isCopy, isCopying, readRecord } from "../../plan/record.ts";
 
 const STORE_EVENTS = {
   trust: ["AuthorityTrusted", "Members trust one more authority"],
@@ -47,6 +48,7 @@ function nameAction(
         ? ["RestoreWithdrawn", "The members remove the data of a backup"]
         : ["RestoreStaging", "A restore begins, and can still be cancelled"];
     case "recordRecovery":
+      if (isCopy(action)) return ["Copied", "The ensemble is a copy"];
       if (action.source !== undefined) return ["Restoring", "All data is replaced by a backup"];
       return ["Recovering", `The quorum of ensemble ${action.lostUid} was given up`];
     case "recordRunning":
@@ -98,6 +100,7 @@ function nameAction(
 
 function nameRunning(ensemble: Ensemble): readonly [reason: string, what: string] {
   const { spec, status } = ensemble;
+  if (isCopying(readRecord(ensemble))) return ["Formed", "The copy has formed"];
   if (status?.phase === "Recovering") {
     const { survivor = 0, staged } = status.recovery ?? {};
     const alone = `${podName(ensemble, survivor)} serves alone`;

@@ -253,7 +253,7 @@ export class FakeCluster {
 
   #settingsOf(ensemble: string, pod: Stored) {
     const data = this.#server.get("configmaps", `${ensemble}-config`)?.["data"] as
-      { "zoo.cfg": string; founders?: string } | undefined;
+      { "zoo.cfg": string; founders?: string; recovery?: string } | undefined;
     const uid = /^ensemble\.id=(.*)$/m.exec(data?.["zoo.cfg"] ?? "")?.[1] ?? "";
     const founders = data?.founders?.split(",").map(Number) ?? [];
     const { volumes = [] } = pod["spec"] as { volumes?: { secret?: { secretName: string } }[] };
@@ -261,6 +261,8 @@ export class FakeCluster {
     const secret = this.#server.get("secrets", secretName)?.["data"] as Record<string, string>;
     const tls = loadTls(data?.["zoo.cfg"] ?? "", secret);
     const saslStep = data?.["zoo.cfg"].match(/^quorum\.auth\.\w+Sasl=true$/gmu)?.length ?? 0;
-    return { ensembleUid: uid, founders, tls, saslStep, digest: hashText(data?.["zoo.cfg"] ?? "") };
+    const copyOf = /^lostUid=(.*)\ncopy=true$/mu.exec(data?.recovery ?? "")?.[1];
+    const digest = hashText(data?.["zoo.cfg"] ?? "");
+    return { ensembleUid: uid, founders, copyOf, tls, saslStep, digest };
   }
 }

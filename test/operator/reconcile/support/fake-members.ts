@@ -30,6 +30,8 @@ interface Volume {
 export interface MemberSettings {
   readonly ensembleUid: string;
   readonly founders: readonly number[];
+  /** The identity of copied volumes, which keep their data. @default none */
+  readonly copyOf?: string | undefined;
   /** The digest of the settings. */
   readonly digest: string;
   /** Whether changed settings wait for a restart of the member. @default false */
@@ -136,6 +138,7 @@ export class FakeMembers implements MemberAccess {
     this.#load(sid, settings);
     this.#link([sid]);
     const volume = this.#volumeOf(sid);
+    if (volume.ensembleUid === settings.copyOf) volume.ensembleUid = settings.ensembleUid;
     volume.mayFound = volume.ensembleUid === null && settings.founders.includes(sid);
   }
 

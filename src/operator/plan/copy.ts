@@ -1,0 +1,60 @@
+/**
+ * Makes copied volumes an ensemble of their own: those of a namespace that was restored under
+ * another name, or clones of snapshots. The steps are those of a recovery. The operator records a
+ * new identity, and all pods end. The copy gets its own certificates. Then each new pod gives its
+ * volume the identity and the hosts of the copy, and the members elect a leader as after a restart.
+ */
+import { isMajority } from "../../base/index.ts";
+import type { CopySource } from "../desired/member-orders.ts";
+import { planCertificates } from "./certificates.ts";
+import type { EnsembleStep } from "./ensemble-action.ts";
+import { memberOf, nameMembers, type EnsembleView } from "./ensemble-view.ts";
+import { isCopying } from "./record.ts";
+import { waitForSecrets } from "./tls-stages.ts";
+
+/** Records that the ensemble is a copy; null if it is none, or that is on record. */
+export function planCopy(view: EnsembleView): EnsembleStep | null {
+  const copiedFrom = findSource(view);
+  if (copiedFrom === undefined) return null;
+  const { members, recorded } = view.observed;
+  const progress = "Recovering";
+  const filling = members.filter(({ pod }) => pod?.isBeingFilled === true).map(({ sid }) => sid);
+  if (filling.length > 0) {
+    const reason = `${nameMembers(view, filling)} must get the files of the backup first`;
+    return { action: { kind: "wait" }, reason, progress };
+  }
+  const unused = { survivor: recorded.firstSid, zxid: 0n, others: [] };
+  const lostUid = copiedFrom.ensembleUid;
+  const action = { kind: "recordRecovery", ...unused, lostUid, copiedFrom } as const;
+  return { action, reason: describeCopy(copiedFrom), progress };
+}
+
+/**
+ * Returns the `Ensemble` from which this one has its identity, or most of its founders' volumes. Any
+ * other copied volume is a stranger in an ensemble with its own data, and stays as it is.
+ */
+function findSource({ observed }: EnsembleView): CopySource | undefined {
+  const { members, recorded, committed, copiedFrom = [] } = observed;
+  const reports = committed === null ? members.flatMap(({ pod }) => pod?.copiedFrom ?? []) : [];
+  const sourceOf = (sid: number) => memberOf(observed, sid).pod?.copiedFrom?.ensembleUid;
+  const founders = recorded.phase === "Forming" ? recorded.founders : [];
+  return [...copiedFrom, ...reports].find(({ ensembleUid }) => {
+    const count = founders.filter((sid) => sourceOf(sid) === ensembleUid).length;
+    return ensembleUid === recorded.ensembleUid || isMajority(count, founders.length);
+  });
+}
+
+/** Replaces the source's certificates before a member of the copy starts. */
+export function planCopyCertificates(view: EnsembleView): EnsembleStep | null {
+  const { recorded, certificates } = view.observed;
+  if (!isCopying(recorded) || certificates === undefined) return null;
+  if (certificates.authority !== "missing" && certificates.stores !== null) return null;
+  return planCertificates(view) ?? waitForSecrets(view);
+}
+
+export function describeCopy({ ensemble, ensembleUid }: CopySource): string {
+  return (
+    `The volumes are copies of those of Ensemble ${ensemble} (${ensembleUid}). They continue as ` +
+    "an ensemble of their own, with a new identity"
+  );
+}

@@ -1,0 +1,180 @@
+/**
+ * Objects and volumes that were made for another Ensemble. The fake cluster has one namespace, so a
+ * test lets an ensemble serve, and then rewrites its objects as if they had come from "prod".
+ */
+import { afterEach, expect, test } from "vitest";
+import type { EnsembleStatus } from "../../../src/operator/api/status-schema.ts";
+import type { Json, Stored } from "../../kube/support/fake-api-server.ts";
+import { World } from "./support/world.ts";
+
+const HOME = "ensemble.dev/made-for";
+const SOURCE = { ensemble: "prod/zk", ensembleUid: "uid-of-ensemble-1" };
+const CLAIMS = "persistentvolumeclaims";
+const KINDS = ["statefulsets", "configmaps", "secrets", "services", CLAIMS];
+
+let world: World;
+
+afterEach(() => world.close());
+
+const status = () => (world.ensemble()["status"] ?? {}) as EnsembleStatus;
+const dataOf = (plural: string, name: string) =>
+  world.server.get(plural, name)?.["data"] as Record<string, string>;
+const annotationsOf = ({ metadata }: Stored) => (metadata["annotations"] ?? {}) as Json;
+const homes = () => world.server.all(CLAIMS).map((claim) => annotationsOf(claim)[HOME]);
+const secrets = () => ({
+  ...dataOf("secrets", "zk-member-tls"),
+  ...dataOf("secrets", "zk-own-ca"),
+});
+
+async function untilReady(): Promise<void> {
+  await world.until(() => world.condition("Ready") === "True/AsWanted");
+  await world.until(() => homes().every((home) => home === "default/zk"));
+}
+
+/** Brings back the objects of an ensemble that has served, without owners and status. */
+async function restore(kinds: readonly string[], change: (text: string) => string): Promise<void> {
+  world = await World.open();
+  world.apply({ replicas: 3 });
+  world.startOperator();
+  await untilReady();
+  await world.stopOperators();
+  const saved = kinds.flatMap((kind) => world.server.all(kind).map((one) => [kind, one] as const));
+  world.server.remove("ensembles", "zk");
+  for (let step = 0; step < 3; step += 1) await world.step();
+  for (const [kind, { metadata, ...rest }] of saved) {
+    const { name, namespace, labels, annotations } = metadata;
+    const text = JSON.stringify({ ...rest, metadata: { name, namespace, labels, annotations } });
+    if (world.server.get(kind, name) !== undefined) world.server.remove(kind, name);
+    world.server.create(kind, JSON.parse(change(text)) as Stored);
+  }
+}
+
+function begin(spec: Json = {}): void {
+  world.apply({ replicas: 3, ...spec });
+  world.startOperator();
+}
+
+const fromProd = (text: string) =>
+  text.replaceAll("default/zk", "prod/zk").replaceAll(".default.svc", ".prod.svc");
+const ofOldRelease = (text: string) => text.replaceAll(HOME, "example.com/unused");
+
+/** Makes members exit as they do with a copied volume, until their pods are replaced. */
+function refuse(...pods: string[]): void {
+  const message = `The volume was made for Ensemble ${SOURCE.ensemble} (${SOURCE.ensembleUid})`;
+  const containerStatuses = [
+    { name: "ensemble", state: { terminated: { exitCode: 65, message } } },
+  ];
+  for (const name of pods) {
+    const pod = world.server.get("pods", name)!;
+    world.server.patch("pods", pod, { status: { ...(pod["status"] as Json), containerStatuses } });
+  }
+}
+
+async function expectOwnEnsemble(): Promise<void> {
+  await world.until(() => status().recovery !== undefined);
+  await untilReady();
+  expect(status().ensembleUid).not.toBe(SOURCE.ensembleUid);
+  expect(status().recovery?.copiedFrom).toEqual(SOURCE);
+  expect(world.members().foundings).toBe(1);
+  expect(world.events().filter((reason) => reason === "Copied")).toHaveLength(1);
+  expect(dataOf("configmaps", "zk-config")["members"]).not.toContain(".prod.");
+  // A volume of the source that turns up from now on starts empty.
+  expect(dataOf("configmaps", "zk-config")["recovery"]).not.toContain("copy=");
+}
+
+test.each([
+  ["a namespace", fromProd],
+  ["a namespace of 0.2.0", (text: string) => ofOldRelease(fromProd(text))],
+])("the copy of %s gets its own identity and certificates", async (_, change) => {
+  await restore(KINDS, change);
+  const before = secrets();
+  begin();
+  await world.until(() => status().recovery !== undefined && world.members().alive.length === 0);
+  await world.until(() => world.members().alive.length > 0);
+  const first = secrets();
+  await expectOwnEnsemble();
+  expect(secrets()).toEqual(first);
+  const same = Object.keys(before).filter((entry) => before[entry] === first[entry]);
+  expect(same).toEqual(["archiver.cfg"]);
+  expect(atob(first["quorum-ca.pem"]!)).toBe(atob(first["tls.crt"]!));
+  expect(atob(first["client-ca.pem"]!)).toBe(atob(first["tls.crt"]!));
+});
+
+test("no pod starts with the source's identity if only the claims are copied", async () => {
+  await restore([CLAIMS], fromProd);
+  begin();
+  await world.until(() => world.server.all("pods").length > 0);
+  expect(dataOf("configmaps", "zk-config")["zoo.cfg"]).not.toContain(SOURCE.ensembleUid);
+  await expectOwnEnsemble();
+});
+
+test("members report the copied claims of 0.2.0", async () => {
+  await restore([CLAIMS], ofOldRelease);
+  for (const sid of [1, 2, 3]) world.members().stuck.add(sid);
+  begin();
+  await world.until(() => world.members().alive.length === 3);
+  refuse("zk-1");
+  await world.until(() => status().recovery !== undefined);
+  world.members().stuck.clear();
+  await expectOwnEnsemble();
+});
+
+test("clones without labels and marks become a copy if most founders have one", async () => {
+  await restore([CLAIMS], (text) => {
+    const { metadata, ...rest } = JSON.parse(text) as Stored;
+    return JSON.stringify({ ...rest, metadata: { name: metadata.name, namespace: "default" } });
+  });
+  for (const sid of [1, 2, 3]) world.members().stuck.add(sid);
+  begin();
+  await world.until(() => world.members().alive.length === 3);
+  refuse("zk-0");
+  await world.until(() => world.condition("Degraded") === "True/VolumeForeign");
+  expect(status().phase).toBe("Forming");
+  refuse("zk-2");
+  await world.until(() => status().recovery !== undefined);
+  world.members().stuck.clear();
+  await expectOwnEnsemble();
+  expect(status().recovery?.earlierEnsembleUids).toEqual(["uid-of-ensemble-2"]);
+});
+
+test("pods stay until Velero has filled their volumes", async () => {
+  const waiting = '"initContainers":[{"name":"restore-wait"}],"containers":';
+  await restore(KINDS, (text) => fromProd(text).replace('"containers":', waiting));
+  await world.step();
+  const pods = world.server.all("pods").map(({ metadata }) => metadata.uid);
+  begin();
+  const progressing = () => status().conditions?.find(({ type }) => type === "Progressing");
+  await world.until(() => progressing()?.message.includes("files of the backup") === true);
+  expect(world.server.all("pods").map(({ metadata }) => metadata.uid)).toEqual(pods);
+  for (const pod of world.server.all("pods")) {
+    world.server.patch("pods", pod, { spec: { ...(pod["spec"] as Json), initContainers: [] } });
+  }
+  await expectOwnEnsemble();
+});
+
+test("only a new consent recovers a copy that has no quorum", async () => {
+  await restore([CLAIMS], fromProd);
+  for (const sid of [2, 3]) world.server.remove(CLAIMS, `data-zk-${sid - 1}`);
+  const consent = { survivor: 1, zxid: "0x64", acceptDataLoss: true };
+  begin({ recovery: { ...consent, ensembleUid: SOURCE.ensembleUid } });
+  await world.until(() => world.members().alive.length === 1);
+  for (let step = 0; step < 100; step += 1) await world.step();
+  const { ensembleUid = "", recovery } = status();
+  expect(recovery?.lostEnsembleUid).toBe(SOURCE.ensembleUid);
+  world.apply({ recovery: { ...consent, ensembleUid } });
+  await world.until(() => status().recovery?.lostEnsembleUid === ensembleUid);
+  expect(status().recovery?.copiedFrom).toEqual(SOURCE);
+});
+
+test.each([
+  ["this release", (text: string) => text],
+  ["0.2.0", ofOldRelease],
+])("a namespace of %s under its own name keeps identity and certificates", async (_, change) => {
+  await restore(KINDS, change);
+  const before = secrets();
+  begin();
+  await untilReady();
+  expect(status().ensembleUid).toBe(SOURCE.ensembleUid);
+  expect(status().recovery).toBeUndefined();
+  expect(secrets()).toEqual(before);
+});
