@@ -51,4 +51,4 @@ export { writeSnapshotFile } from "./snapshots/snapshot-store.ts";
 export { StorageError, isOutOfSpace } from "./storage-error.ts";
 export type { RecoveredState, StorageOptions } from "./storage-options.ts";
 export { Storage } from "./storage.ts";
-export { saveVolumeRecord } from "./volume-file.ts";
+export { readVolumeRecord, saveVolumeRecord } from "./volume-file.ts";

@@ -80,7 +80,7 @@ test("a server's own files lead to any moment since its oldest snapshot", async 
   expect(valuesOf(await restore("latest"), "l")).toEqual(expected(1499));
   const late = new CommandRun(folder, "restore", source, "late", "--zxid", "0x7fffffff00000000");
   expect(await late.exit).toBe(1);
-  expect(late.output).toMatch(/have no transaction 0x7fffffff00000000: they end at 0x/u);
+  expect(late.output).toMatch(/has no transaction 0x7fffffff00000000: the last one is 0x/u);
   expect(readdirSync(folder)).not.toContain("late");
   expect(readdirSync(path.join(source, "version-2"))).toEqual(before);
 });

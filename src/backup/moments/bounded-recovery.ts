@@ -3,8 +3,10 @@
  * server writes a snapshot while its tree changes, so the first moments after it are not exact.
  */
 import { isNextZxid, readSnapshotFile, type SnapshotDigest } from "../../storage/index.ts";
-import { DIGEST_VERSION, TreeRecovery, type DataTree } from "../../tree/index.ts";
+import { DIGEST_VERSION, type DataTree } from "../../tree/index.ts";
 import { decodeTxn, formatHex, zxidCounter } from "../../wire/index.ts";
+import type { WantedMoment } from "../names/wanted-moment.ts";
+import { MomentRecovery } from "./moment-recovery.ts";
 import { walkLogs, type LoggedTxn, type ServerFile, type ServerFiles } from "./server-files.ts";
 
 /** Where a replay stops. */
@@ -15,20 +17,13 @@ export interface Bound {
   readonly next: bigint | null;
 }
 
-export class BoundedRecovery {
+export class BoundedRecovery extends MomentRecovery {
   /** Zxid of the snapshot; -1 without one. */
   snapshotZxid = -1n;
-  /** Zxid of the moment. */
-  zxid = 0n;
-  /** Its time; null if the logs do not have its transaction. */
-  timeMs: number | null = null;
-  /** Zxid of the first transaction after the moment; null if none was read. */
-  nextZxid: bigint | null = null;
   /** A clause for each place where transactions are missing. */
   readonly losses: string[] = [];
   /** The newest log, if the replay came to its end in the middle of a record. */
   tornFile: string | null = null;
-  readonly #recovery = new TreeRecovery();
   #digest: SnapshotDigest | null = null;
   /** The snapshot has parts of the transactions up to this one. */
   #settlesAt = 0n;
@@ -55,13 +50,13 @@ export class BoundedRecovery {
     return recovery;
   }
 
-  get tree(): DataTree {
-    return this.#recovery.tree;
+  get zxid(): bigint {
+    return this.moment.zxid;
   }
 
   /** Whether the tree is the snapshot's, and the snapshot says that it has nothing later. */
   get isExactSnapshot(): boolean {
-    return this.#recovery.replayedCount === 0 && this.#digest?.zxid === this.zxid;
+    return this.replayedCount === 0 && this.#digest?.zxid === this.zxid;
   }
 
   /** The transaction at which the tree stops having parts of later ones; null if it has none. */
@@ -73,17 +68,17 @@ export class BoundedRecovery {
   get isRight(): boolean {
     const digest = this.#digest;
     if (!this.isExactSnapshot || digest?.version !== DIGEST_VERSION || this.zxid === 0n) {
-      return this.#recovery.mismatchCount === 0;
+      return this.mismatchCount === 0;
     }
     return digest.digest === this.tree.digest;
   }
 
   async #load({ file, zxid }: ServerFile, { home }: ServerFiles): Promise<void> {
-    const loading = this.#recovery.beginSnapshot();
+    const loading = this.beginSnapshot();
     const { digest } = await readSnapshotFile(file, loading.sink, home.keys);
     loading.finish(zxid, digest);
     this.snapshotZxid = zxid;
-    this.zxid = zxid;
+    this.moment = { zxid, timeMs: 0 };
     this.#digest = digest;
     this.#settlesAt = digest !== null && digest.zxid >= zxid ? digest.zxid : lastZxidIn(this.tree);
   }
@@ -96,7 +91,7 @@ export class BoundedRecovery {
   /** Returns whether more transactions are wanted. */
   #take(txn: LoggedTxn, bound: Bound, isForced: boolean): boolean {
     if (txn.zxid <= this.zxid) {
-      if (this.#endsWith(txn)) this.timeMs = txn.timeMs;
+      if (this.#endsWith(txn)) this.date({ zxid: this.zxid, timeMs: txn.timeMs });
       return true;
     }
     if (this.#isAt(bound)) return false;
@@ -106,14 +101,9 @@ export class BoundedRecovery {
       this.losses.push(`the transactions between ${ends} are missing${why}`);
       if (!isForced) return false;
     }
-    if (bound.upTo !== null && txn.zxid > bound.upTo) {
-      this.nextZxid = txn.zxid;
-      return false;
-    }
-    this.#recovery.replay(Buffer.from(txn.payload));
-    this.zxid = txn.zxid;
-    this.timeMs = txn.timeMs;
-    return true;
+    const { upTo: zxid } = bound;
+    const target: WantedMoment = zxid === null ? { kind: "latest" } : { kind: "zxid", zxid };
+    return this.take(txn.payload, txn, target);
   }
 
   /** Whether this is the snapshot's last transaction. */
@@ -126,7 +116,7 @@ export class BoundedRecovery {
   #isContinuedBy({ zxid, damage, isFirstOfFile }: LoggedTxn): boolean {
     if (damage !== null) return zxid === this.zxid + 1n;
     // Old versions of ZooKeeper leave gaps inside a file, which lose nothing.
-    const isInside = !isFirstOfFile && this.#recovery.replayedCount > 0;
+    const isInside = !isFirstOfFile && this.replayedCount > 0;
     return isInside || isNextZxid(this.zxid, zxid);
   }
 }

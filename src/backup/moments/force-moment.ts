@@ -2,22 +2,22 @@
  * The way for the worst day: rebuilds a moment from whatever can be read, past holes, damage and
  * wrong digests. The result may be a tree that never was, and its warnings say what it may lack.
  */
-import type { TreeRecovery } from "../../tree/index.ts";
 import { formatHex, zxidCounter } from "../../wire/index.ts";
 import { UnusableObject, type ArchiveReader } from "../archive/archive-reader.ts";
 import { momentOfTxn } from "../archive/log-content.ts";
 import type { Manifest } from "../archive/manifest-format.ts";
 import { readBaseLog, readSnapshot } from "../archive/read-base.ts";
 import { readTransactions } from "../archive/read-history.ts";
-import { findKnownEnd, momentOfBase, usableBases } from "../archive/restorable-moments.ts";
+import { findKnownEnd, usableBases } from "../archive/restorable-moments.ts";
 import { spellMoment, type Moment } from "../names/moment.ts";
 import { isReached, type WantedMoment } from "../names/wanted-moment.ts";
 import type { ArchiveStore } from "../stores/store.ts";
+import type { MomentRecovery } from "./moment-recovery.ts";
 import { newRecovery, type Rebuilt } from "./rebuild-tree.ts";
 
 interface Start {
   readonly base: Manifest;
-  readonly recovery: TreeRecovery;
+  readonly recovery: MomentRecovery;
   readonly warnings: string[];
 }
 
@@ -29,26 +29,20 @@ export async function forceMoment(
   const start = await loadBest(reader, target);
   if (start === null) return null;
   const { base, recovery, warnings } = start;
-  let moment = momentOfBase(base);
-  let next: Moment | null = null;
-  let wrong: Moment | null = recovery.mismatchCount > 0 ? moment : null;
+  let wrong: Moment | null = recovery.mismatchCount > 0 ? recovery.moment : null;
   // A segment that led to a wrong digest can still be read.
   await reader.forgetDamage();
-  for await (const { payload, previous } of readTransactions(reader, moment.zxid)) {
-    const found = momentOfTxn(payload);
+  for await (const { payload, previous } of readTransactions(reader, recovery.moment.zxid)) {
+    const [moment, found] = [recovery.moment, momentOfTxn(payload)];
     if (previous > moment.zxid || (previous < moment.zxid && zxidCounter(moment.zxid) !== 0)) {
       const hole = `${spellMoment(moment)} and ${spellMoment(found)}`;
       warnings.push(`All changes between ${hole} are missing`);
     }
-    if (!isReached(target, { exactFrom: found.zxid, timeMs: found.timeMs })) {
-      next = found;
-      break;
-    }
-    recovery.replay(payload);
+    if (!recovery.take(payload, found, target)) break;
     if (recovery.mismatchCount > 0) wrong ??= found;
-    moment = found;
   }
-  if (next === null) warnings.push(...describeEnd(reader, target, moment));
+  const { moment, nextZxid } = recovery;
+  if (nextZxid === null) warnings.push(...describeEnd(reader, target, moment));
   else if (target.kind !== "time" && warnings.length === 0 && wrong === null) return null;
   if (wrong !== null) {
     const healed = recovery.mismatchCount === 0 ? ", but it is right at the end" : "";
@@ -85,7 +79,7 @@ async function loadBest(
 }
 
 async function load(store: ArchiveStore, base: Manifest): Promise<Start | null> {
-  const recovery = newRecovery();
+  const recovery = newRecovery(base);
   const loading = recovery.beginSnapshot();
   const warnings: string[] = [];
   const saveFrom = (loss: () => string) => (error: unknown) => {

@@ -1,5 +1,4 @@
 /** Reads the tree of an archived moment, exactly as it was: with its sessions and their nodes. */
-import { formatHex } from "../../wire/index.ts";
 import { ArchiveReader } from "../archive/archive-reader.ts";
 import type { Archive } from "../archive/archive.ts";
 import { describeFork, findFork } from "../archive/find-fork.ts";
@@ -46,9 +45,9 @@ async function proveMoment(reader: ArchiveReader, target: WantedMoment): Promise
       replay = undefined;
       replay = await Replay.begin(reader.store, base);
     }
-    const next = await replay.advance(reader.archive, plan);
-    refuseOther(plan.target, replay.moment.zxid, next);
-    const { tree, moment, isLeaderTime } = replay;
+    await replay.advance(reader.archive, plan);
+    replay.recovery.refuseOther(plan.target, "The archive");
+    const { tree, moment, isLeaderTime } = replay.recovery;
     return {
       tree,
       ...moment,
@@ -69,17 +68,6 @@ async function planOnWhole(reader: ArchiveReader, target: WantedMoment): Promise
   }
   await reader.reopen();
   return planRestore(reader.archive, target);
-}
-
-/** Refuses to stop at `zxid` if the target names a transaction that the history never had. */
-function refuseOther(target: WantedMoment, zxid: bigint, next: bigint | null): void {
-  if (target.kind !== "zxid" && target.kind !== "before") return;
-  if (target.zxid === (target.kind === "zxid" ? zxid : next)) return;
-  const neighbours = next === null ? formatHex(zxid) : `${formatHex(zxid)} and ${formatHex(next)}`;
-  throw new BackupError(
-    "not-found",
-    `The archive has no transaction ${formatHex(target.zxid)}: it has ${neighbours} there`,
-  );
 }
 
 function findWarnings(archive: Archive): string[] {

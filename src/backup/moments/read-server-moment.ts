@@ -87,15 +87,15 @@ export async function readServerMoment(moment: ServerMoment): Promise<ServerTree
     if (search.bound.upTo === null) await refuseStrayFiles([files.home, files.logHome], zxid);
     if (faults[0] !== undefined) throw refusal(source, faults[0]);
   }
-  if (recovery.losses.length === 0) refuseOther(source, target, recovery);
+  if (recovery.losses.length === 0) recovery.refuseOther(target, `'${source}'`);
   if (isSnapshotOnly) refuseLogged(search, zxid);
   const warnings = [...skipped.values()];
   for (const { clause } of faults) warnings.push(`Data may be missing or wrong: ${clause}`);
   if (tornFile !== null && search.bound.upTo === null) {
     warnings.push(`'${tornFile}' ends in the middle of a transaction, as after a crash`);
   }
-  const timeMs = recovery.timeMs ?? lastTimeIn(tree);
-  if (recovery.timeMs === null && (await restoredBy(files, recovery)) !== "this-version") {
+  const timeMs = recovery.isLeaderTime ? recovery.moment.timeMs : lastTimeIn(tree);
+  if (!recovery.isLeaderTime && (await restoredBy(files, recovery)) !== "this-version") {
     const unknown = `No log has the time of ${formatHex(zxid)}`;
     warnings.push(`${unknown}: the time shown is that of the last change to a node's data`);
   }
@@ -206,7 +206,7 @@ async function evaluate(
 /** Looks for signs that the server had more than these logs. */
 async function evaluateEnd(search: Search, recovery: BoundedRecovery): Promise<Fault[]> {
   const { files, bound, hasAllLogs, isSnapshotOnly } = search;
-  const { zxid, timeMs, losses } = recovery;
+  const { zxid, isLeaderTime, losses } = recovery;
   const newest = files.snapshots.at(-1);
   if (bound.upTo === null && newest !== undefined && zxid < newest.zxid && losses.length === 0) {
     const end = formatHex(zxid);
@@ -220,7 +220,7 @@ async function evaluateEnd(search: Search, recovery: BoundedRecovery): Promise<F
     const clause = `'${folder}' has no transaction log, so what followed the snapshot is unknown`;
     return [{ code: "gap", clause, hint: LOG_HINT }];
   }
-  if (bound.upTo !== null || timeMs !== null || losses.length > 0) return [];
+  if (bound.upTo !== null || isLeaderTime || losses.length > 0) return [];
   const clause = `the logs in '${folder}' end before the snapshot of ${formatHex(zxid)} does`;
   return [{ code: "gap", clause, hint: LOG_HINT }];
 }
@@ -246,21 +246,6 @@ async function noSnapshot(search: Search): Promise<BackupError> {
   }
   const begin = `lead only to moments some time after ${formatHex(oldest.zxid)}`;
   return new BackupError("not-found", `The files in '${source}' ${begin}`);
-}
-
-/** @throws BackupError if the target names a transaction that the files do not have. */
-function refuseOther(source: string, target: WantedMoment, recovery: BoundedRecovery): void {
-  const { zxid, nextZxid } = recovery;
-  const isMissing =
-    (target.kind === "zxid" && target.zxid !== zxid) ||
-    (target.kind === "before" && target.zxid !== nextZxid);
-  if (!isMissing) return;
-  const end = nextZxid === null ? "they end at" : `${formatHex(nextZxid)} follows`;
-  throw new BackupError(
-    "not-found",
-    `The files in '${source}' have no transaction ${formatHex(target.zxid)}: ` +
-      `${end} ${formatHex(zxid)}`,
-  );
 }
 
 /** @throws BackupError if the logs contradict the user, who has asked for a snapshot alone. */

@@ -3,7 +3,7 @@
  * the digest that the leader computed, so nothing damaged or missing goes unnoticed.
  */
 import { randomBytes } from "node:crypto";
-import { TreeRecovery, setHashSecret, type DataTree } from "../../tree/index.ts";
+import { setHashSecret, type DataTree } from "../../tree/index.ts";
 import { formatHex, zxidCounter } from "../../wire/index.ts";
 import { UnusableObject } from "../archive/archive-reader.ts";
 import type { Archive } from "../archive/archive.ts";
@@ -16,6 +16,7 @@ import type { Moment } from "../names/moment.ts";
 import type { Segment } from "../names/object-names-format.ts";
 import { isReached, type WantedMoment } from "../names/wanted-moment.ts";
 import { damagedObject, type ArchiveStore } from "../stores/store.ts";
+import { MomentRecovery } from "./moment-recovery.ts";
 import type { RestorePlan } from "./plan-restore.ts";
 
 /** The tree of a moment. */
@@ -30,10 +31,11 @@ export interface Rebuilt extends Moment {
   readonly warnings: readonly string[];
 }
 
-/** Returns a recovery whose tree has a secret of its own against collisions. */
-export function newRecovery(): TreeRecovery {
+/** Returns a recovery for a base. Its tree has a secret of its own against collisions. */
+export function newRecovery(base: Manifest): MomentRecovery {
   setHashSecret(randomBytes(8));
-  return new TreeRecovery();
+  const { isLeaderTime } = base;
+  return Object.assign(new MomentRecovery(), { moment: momentOfBase(base), isLeaderTime });
 }
 
 /** A tree on its way through a history. */
@@ -41,22 +43,18 @@ export class Replay {
   readonly base: Manifest;
   /** The segments that it has read. */
   readonly readNames = new Set<string>();
+  readonly recovery: MomentRecovery;
   readonly #store: ArchiveStore;
-  readonly #recovery: TreeRecovery;
-  #moment: Moment;
-  #isLeaderTime: boolean;
 
-  private constructor(store: ArchiveStore, base: Manifest, recovery: TreeRecovery) {
+  private constructor(store: ArchiveStore, base: Manifest, recovery: MomentRecovery) {
     this.#store = store;
     this.base = base;
-    this.#recovery = recovery;
-    this.#moment = momentOfBase(base);
-    this.#isLeaderTime = base.isLeaderTime;
+    this.recovery = recovery;
   }
 
   /** @throws UnusableObject */
   static async begin(store: ArchiveStore, base: Manifest): Promise<Replay> {
-    const recovery = newRecovery();
+    const recovery = newRecovery(base);
     const loading = recovery.beginSnapshot();
     await readSnapshot(store, base, loading.sink);
     loading.finish(base.zxid, null);
@@ -68,69 +66,63 @@ export class Replay {
   }
 
   get tree(): DataTree {
-    return this.#recovery.tree;
+    return this.recovery.tree;
   }
 
   /** The last transaction in the tree. */
   get moment(): Moment {
-    return this.#moment;
-  }
-
-  get isLeaderTime(): boolean {
-    return this.#isLeaderTime;
+    return this.recovery.moment;
   }
 
   /** Whether a transaction has led to a wrong digest. The tree is then of no use. */
   get isSpoilt(): boolean {
-    return this.#recovery.mismatchCount > 0;
+    return this.recovery.mismatchCount > 0;
   }
 
   /**
-   * Applies the transactions up to the target. Returns the zxid of the next one, if it was read.
+   * Applies the transactions up to the target.
    *
    * @throws UnusableObject; unless the tree is spoilt, another call can go on.
    */
   async advance(
     archive: Archive,
     { target, limit }: Pick<RestorePlan, "target" | "limit">,
-  ): Promise<bigint | null> {
-    if (this.#moment.zxid >= limit) return null;
-    const chain = chainFrom(archive, this.#moment.zxid).filter(({ previous }) => previous < limit);
+  ): Promise<void> {
+    this.recovery.nextZxid = null;
+    if (this.moment.zxid >= limit) return;
+    const chain = chainFrom(archive, this.moment.zxid).filter(({ previous }) => previous < limit);
     for await (const { segment, payloads, error } of readSegments(this.#store, chain)) {
       const { name, first } = segment;
       if (error !== null) throw new UnusableObject({ name, zxid: first.zxid, error });
       this.readNames.add(name);
-      const next = this.#apply(segment, payloads, target);
-      if (next !== null) return next;
+      if (!this.#apply(segment, payloads, target)) return;
     }
-    return null;
   }
 
-  #apply(segment: Segment, payloads: readonly Buffer[], target: WantedMoment): bigint | null {
+  /** Returns whether more transactions are wanted. */
+  #apply(segment: Segment, payloads: readonly Buffer[], target: WantedMoment): boolean {
     let { previous } = segment;
     for (const payload of payloads) {
       const moment = momentOfTxn(payload);
-      const { zxid, timeMs } = moment;
-      if (zxid === this.#moment.zxid) this.#meet(segment, moment, target);
-      if (zxid > this.#moment.zxid) {
+      const { zxid } = moment;
+      if (zxid === this.moment.zxid) this.#meet(segment, moment, target);
+      if (zxid > this.moment.zxid) {
         // The start of an epoch is a moment, but no transaction.
-        if (previous !== this.#moment.zxid && zxidCounter(this.#moment.zxid) !== 0) {
+        if (previous !== this.moment.zxid && zxidCounter(this.moment.zxid) !== 0) {
           throw this.#foreign(segment);
         }
-        if (!isReached(target, { exactFrom: zxid, timeMs })) return zxid;
-        this.#recovery.replay(payload);
+        if (!this.recovery.take(payload, moment, target)) return false;
         if (this.isSpoilt) throw this.#wrongDigest(segment, zxid);
-        this.#moment = moment;
-        this.#isLeaderTime = true;
       }
       previous = zxid;
     }
-    return null;
+    return true;
   }
 
   /** Compares the last transaction in the tree with the one that a segment has in its place. */
   #meet(segment: Segment, moment: Moment, target: WantedMoment): void {
-    if (this.#isLeaderTime && moment.timeMs !== this.#moment.timeMs) throw this.#foreign(segment);
+    if (this.recovery.isLeaderTime && moment.timeMs !== this.moment.timeMs)
+      throw this.#foreign(segment);
     if (!isReached(target, { exactFrom: moment.zxid, timeMs: moment.timeMs })) {
       const { name } = this.base.snapshot;
       const error = damagedObject(
@@ -140,12 +132,11 @@ export class Replay {
       );
       throw new UnusableObject({ name, zxid: moment.zxid, error });
     }
-    this.#moment = moment;
-    this.#isLeaderTime = true;
+    this.recovery.date(moment);
   }
 
   #foreign({ name, last }: Segment): UnusableObject {
-    const reason = `it is of another history than ${formatHex(this.#moment.zxid)}`;
+    const reason = `it is of another history than ${formatHex(this.moment.zxid)}`;
     const error = damagedObject(this.#store, name, reason);
     return new UnusableObject({ name, zxid: last.zxid, error });
   }

@@ -4,8 +4,8 @@
  */
 import { readdir } from "node:fs/promises";
 import path from "node:path";
-import { StorageError, peekVolume, readEpochs, readSnapshotFile } from "../../storage/index.ts";
-import type { DiskKeys } from "../../storage/index.ts";
+import { Folder, StorageError, homeOf, nodeFiles, readEpochs } from "../../storage/index.ts";
+import { readSnapshotFile, readVolumeRecord, type DiskKeys } from "../../storage/index.ts";
 import { FileError } from "../../system/files/index.ts";
 import type { DataTree } from "../../tree/index.ts";
 import { WireError, zxidEpoch, type SnapshotSink, type VolumeRecord } from "../../wire/index.ts";
@@ -17,8 +17,8 @@ import type { KnownEpochs } from "./begin-branch.ts";
 import { noteCounters } from "./settle-tree.ts";
 
 /** Returns null also for a damaged record. The server then gets the identity from its leader. */
-export function readVolumeOf(dataDir: string): Promise<VolumeRecord | null> {
-  return peekVolume({ dataDir }).catch((error: unknown) => {
+export async function readVolumeOf(folder: string): Promise<VolumeRecord | null> {
+  return readVolumeRecord(new Folder(nodeFiles, await homeOf(folder))).catch((error: unknown) => {
     if (error instanceof StorageError && error.code === "corrupt-volume") return null;
     throw error;
   });

@@ -1,4 +1,5 @@
 /** Reads a moment of a server's files, and what they know of the time after it. */
+import path from "node:path";
 import { zxidEpoch } from "../../wire/index.ts";
 import { readAsideNote } from "../moments/aside-folders.ts";
 import { readServerMoment, type ServerMoment } from "../moments/read-server-moment.ts";
@@ -12,11 +13,13 @@ export async function readServerForRestore(moment: ServerMoment): Promise<Restor
   const later = new FormerData(tree, counters);
   await later.read(files, zxid);
   const { historyId = null, ensembleId = null } = (await readVolumeOf(moment.source)) ?? {};
+  // Only a restore sets data aside with a `version-2`, and on all voters.
+  const isOfRestore = files.home.path !== path.resolve(moment.source);
   return {
     ...{ tree, zxid, timeMs, counters, historyId, ensembleId },
     acceptedEpoch: Math.max(later.acceptedEpoch, zxidEpoch(zxid)),
     servedEpoch: Math.max(later.servedEpoch, zxidEpoch(zxid)),
-    isUndo: moment.target.kind === "latest" && readAsideNote(moment.source) !== null,
+    isUndo: moment.target.kind === "latest" && isOfRestore && readAsideNote(moment.source) !== null,
     warnings: [...warnings, ...later.warnings],
   };
 }
