@@ -10,14 +10,14 @@ const ANSWER_MS_MAX = 3000;
 
 /** Returns a warning if other members serve; otherwise null. */
 export async function warnOfOthers(config: ServerConfig): Promise<string | null> {
-  const others = config.replicated
-    ? [...config.servers.values()].filter(({ sid }) => sid !== config.myId)
-    : [];
+  // Observers may stay up during a restore.
+  const voters = [...config.servers.values()].filter(({ role }) => role === "participant");
+  const others = config.replicated ? voters.filter(({ sid }) => sid !== config.myId) : [];
   const serves = await Promise.all(others.map((other) => isServing(config, other)));
   const ids = others.filter((_, index) => serves[index]).map(({ sid }) => sid);
   if (ids.length === 0) return null;
   return (
-    `Other members of ${config.file} are in service: ${ids.join(", ")}. One lost disk needs no ` +
+    `Other voters of ${config.file} are in service: ${ids.join(", ")}. One lost disk needs no ` +
     "restore: start its server with empty folders, and the leader sends it all data. With " +
     "restored data that the others lack, an Ensemble server stays out, and a ZooKeeper server " +
     "can erase their writes"
