@@ -62,7 +62,8 @@ export function registerMember(program: Command, deps: MemberDeps): void {
       return command.error(`error: expected the name of a pod with its number, found '${name}'`);
     }
     if (deps.podUid !== null && !isEnsembleId(deps.podUid)) {
-      return command.error(`error: expected the uid of a pod in POD_UID, found '${deps.podUid}'`);
+      const found = String(deps.podUid);
+      return command.error(`error: expected the uid of a pod in POD_UID, found '${found}'`);
     }
     await runMember(id, { ...flags, name }, deps);
   });

@@ -45,7 +45,7 @@ interface SecretContent {
 /** @throws KubeError, with CONFLICT or ALREADY_EXISTS if somebody else has written meanwhile. */
 export function writeTlsSecret(action: CertificateAction, context: WriteContext): Promise<void> {
   const { objects, mounted } = context.secrets;
-  // Only what is made anew has nothing of a source in it.
+  // A Secret that is only changed may still have keys of a source.
   const home = homeOf(context.owner.ensemble.metadata);
   const named = (content: SecretContent): SecretContent =>
     action.kind === "changeStores"

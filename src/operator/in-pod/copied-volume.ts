@@ -4,7 +4,7 @@
  * settings and its volume name its own ensemble. The operator can order that a volume becomes that
  * of the copy (`src/operator/plan/copy.ts`).
  */
-import { readFile, writeFile } from "node:fs/promises";
+import { writeFile } from "node:fs/promises";
 import path from "node:path";
 import { ConfigError } from "../../config/index.ts";
 import { Folder, StorageError, VERSION_FOLDER, nodeFiles } from "../../storage/index.ts";
@@ -18,7 +18,13 @@ import { formatQuorumConfig, makeQuorumConfig, makeZxid, plainVolume } from "../
 import type { QuorumConfig, ServerSpec } from "../../wire/index.ts";
 import { ensembleOfHost, otherHomeOf, podName } from "../desired/member-names.ts";
 import { formatCopyReport } from "../desired/member-orders.ts";
-import { openMounted, parseMembers, readMembers, type MountedSettings } from "./mounted.ts";
+import {
+  TEXT_BYTES_MAX,
+  openMounted,
+  parseMembers,
+  readMembers,
+  type MountedSettings,
+} from "./mounted.ts";
 
 /** Kubernetes shows the content of this file in the status of the pod. */
 const LAST_WORDS_FILE = "/dev/termination-log";
@@ -43,7 +49,10 @@ export async function findHome(
   const mounted = openMounted(configFolder);
   const own = (await readMembers(mounted)).servers.get(BigInt(id));
   const listed = otherHomeOf(hostsOf(own === undefined ? [] : [own]), null);
-  const hosts = (await readFile(hostsFile, "utf8").catch(() => "")).split(/\s+/u);
+  const folder = new Folder(nodeFiles, path.dirname(hostsFile));
+  // Outside a pod, the file may be unreadable or very large.
+  const text = await folder.readText(path.basename(hostsFile), TEXT_BYTES_MAX).catch(() => null);
+  const hosts = text?.split(/\s+/u) ?? [];
   const names = hosts.filter((host) => host.startsWith(`${pod}.`));
   const [home = null] = names.flatMap((host) => otherHomeOf([host], null) ?? []);
   if (listed === null || home === null || listed === home) return home ?? listed;
@@ -104,10 +113,11 @@ export async function takeCopy(
       await saveActiveConfig(folder, formatQuorumConfig(makeQuorumConfig({ servers, version })));
     }
   }
-  // The first leader of the copy names a new history.
+  // The first leader of the copy names a new history. A volume that was copied later than the others
+  // may have more than that leader, and gives it up.
   const { isIncomplete } = (await peekVolume(settings)) ?? plainVolume;
   const { ensembleId } = settings;
-  await saveVolumeRecord(folder, { ensembleId, isIdSettled: true, isIncomplete });
+  await saveVolumeRecord(folder, { ensembleId, isIdSettled: true, isIncomplete, givesWay: true });
 }
 
 /** Returns the line of a member whose volume was not copied. Its pod may come later. */

@@ -100,7 +100,7 @@ describe("The order to take a copy", () => {
     expect(servers).toEqual(parseQuorumConfig(wanted).servers);
     expect(zxidEpoch(version)).toBeGreaterThan(100_000);
     const whole = { ensembleId: "new", isIdSettled: true, isIncomplete: false };
-    expect(read("volume.json")).toBe(formatVolumeRecord(whole));
+    expect(read("volume.json")).toBe(formatVolumeRecord({ ...whole, givesWay: true }));
     expect(read("currentEpoch")).toBe(readFileSync(join(fixtureFolder, "currentEpoch"), "utf8"));
     await prepareMember(config, 1, false, HOME);
   });
