@@ -18,7 +18,7 @@ slice package "${vitest[@]}" test/integration/{ci-scripts,dependency-audit,packa
 slice node-22 .ci/on-node 22.19.0 node_modules/vitest/vitest.mjs run --project smoke --project promises
 
 # Real servers and commands
-slice servers-quorum "${vitest[@]}" test/integration/{bootstrap,data-centres,hand-over,ip-families}.test.ts \
+slice servers-quorum "${vitest[@]}" test/integration/{bootstrap,branches,data-centres,hand-over,ip-families}.test.ts \
   test/integration/{lagging-follower,members,observer-masters,ordering,read-only-mode,reconfig}.test.ts \
   test/integration/{disk-*,known-holes,lost-log,other-tree,recover,slow-learner,write-history}.test.ts
 slice servers-clients "${vitest[@]}" test/integration/{clickhouse,client-*,local-sessions,multi-create2}.test.ts \
@@ -40,7 +40,7 @@ done
 
 # Apache ZooKeeper and other programs
 slice compat-quorum "${vitest[@]}" test/compat/{hand-over,mixed-!(quorum),observer-master,reconfig}.test.ts \
-  test/compat/{range-ends,zookeeper-3-10}.test.ts
+  test/compat/{branches,range-ends,zookeeper-3-10}.test.ts
 slice compat-migration "${vitest[@]}" test/compat/{config,disk,image-swap,import*,migration*,old-*}.test.ts \
   test/compat/{rolling-upgrade-oldest,zk-server}.test.ts
 slice compat-clients "${vitest[@]}" test/compat/{apache-zookeeper,clickhouse*,client,comparison}.test.ts \

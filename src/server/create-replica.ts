@@ -67,7 +67,7 @@ export function createReplica(
     sid,
     active,
     lastSeen,
-    disk: { ...recovered, volume },
+    disk: { ...recovered, volume, shownEpoch: loaded.shownEpoch },
     logger,
     random,
     clock,

@@ -45,7 +45,10 @@ export async function loadFromDisk(storage: Storage, metrics: ServerMetrics, con
   if (isInitial) await dataFolder.removeInOrder([INITIALISE_NAME]);
   const mayBeginEmpty = load.mayBeginEmpty && !storage.isQuarantined;
   const { volume, isCut } = await settleVolume(storage, config, { loaded, mayBeginEmpty }, logger);
-  if (isCut) loaded = await loadState(storage, load);
+  if (isCut) {
+    const shownEpoch = loaded.recovered.acceptedEpoch;
+    loaded = { ...(await loadState(storage, load)), shownEpoch };
+  }
   if (config.autopurgeEnabled) {
     // Removes old files that were there before this start; later, a purge follows each snapshot.
     storage.purge().catch((error: unknown) => {

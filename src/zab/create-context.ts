@@ -49,6 +49,7 @@ export function createContext(options: PeerOptions, outbox: Outbox): PeerContext
     history: new History(options.historyLimits, disk.lastZxid, recent),
     acceptedEpoch: disk.acceptedEpoch,
     currentEpoch: disk.currentEpoch,
+    shownEpoch: disk.shownEpoch ?? 0,
     volume,
     committedZxid: volume.isIncomplete ? undefined : findCommitted(recent, committedZxid),
     hasServed: false,

@@ -43,6 +43,8 @@ export interface PeerContext {
   acceptedEpoch: number;
   /** The epoch whose initial history this server holds, even if that is not durable yet. */
   currentEpoch: number;
+  /** See `PeerDisk.shownEpoch`; 0 once a leader has answered. */
+  shownEpoch: number;
   /** The disk's record about itself, even if it is not durable yet. */
   volume: VolumeRecord;
   /** The newest transaction that is known to be committed, as of the end of the last service. */

@@ -69,6 +69,11 @@ export interface PeerDisk {
   readonly recent: readonly { readonly payload: Buffer }[];
   readonly acceptedEpoch: number;
   readonly currentEpoch: number;
+  /**
+   * An epoch that clients may have seen while this server ran alone. It asks for a higher one, so
+   * that they can connect again, but follows a leader that refuses. @default 0
+   */
+  readonly shownEpoch?: number | undefined;
   /** @default the record of a complete disk that belongs to no named ensemble */
   readonly volume?: VolumeRecord;
 }

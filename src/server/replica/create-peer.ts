@@ -2,8 +2,7 @@
 import { randomUUID } from "node:crypto";
 import type { Clock, Random, Logger } from "../../base/index.ts";
 import type { ServerConfig } from "../../config/index.ts";
-import type { RecoveredState } from "../../storage/index.ts";
-import { clockEpoch, type QuorumConfig, type VolumeRecord } from "../../wire/index.ts";
+import { clockEpoch, type QuorumConfig } from "../../wire/index.ts";
 import { Peer, defaultTiming, membershipOf } from "../../zab/index.ts";
 import type { FrameLimits, PeerOptions } from "../../zab/index.ts";
 import type { MemoryBudget } from "../memory/index.ts";
@@ -37,7 +36,7 @@ export interface CreatePeerOptions {
   readonly lastSeen: QuorumConfig | undefined;
   readonly frameLimits: FrameLimits;
   readonly budget: MemoryBudget;
-  readonly disk: RecoveredState & { readonly volume: VolumeRecord };
+  readonly disk: PeerOptions["disk"];
   readonly logger: Logger;
   readonly random: Random;
   readonly clock: Clock;

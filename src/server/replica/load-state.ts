@@ -48,6 +48,8 @@ export interface LoadedState {
   readonly configText: string;
   /** Whether the disk had neither a snapshot nor a transaction. */
   readonly isEmpty: boolean;
+  /** See `PeerDisk.shownEpoch`. */
+  readonly shownEpoch?: number;
 }
 
 /**

@@ -58,8 +58,7 @@ export async function beginAlone(volume: VolumeRecord, start: Start): Promise<Vo
 
 /**
  * Takes back what a server has logged alone, unless a client has written. Returns the former
- * history if it did; the caller must save its record, and load the state again. The accepted epoch
- * stays, so that the next epoch is above all that clients have seen here.
+ * history if it did; the caller must save its record, and load the state again.
  */
 export async function takeBackAlone(
   { branch }: VolumeRecord,
@@ -76,6 +75,8 @@ export async function takeBackAlone(
     throw error;
   }
   await storage.saveCurrentEpoch(before.currentEpoch);
+  // It has promised the later epochs only to itself.
+  if (branch?.origin?.cause === "alone") await storage.saveAcceptedEpoch(branch.origin.epoch - 1);
   logger.info("No client has written while this server ran alone: it goes back to its history", {
     zxid: formatHex(before.lastZxid),
   });

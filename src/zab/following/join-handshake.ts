@@ -104,7 +104,8 @@ export class JoinHandshake {
       ...toldStanding(this.#context),
     });
     const type = isObserver ? PacketType.observerInfo : PacketType.followerInfo;
-    outbox.send(link, type, makeZxid(acceptedEpoch, 0), writer.takeCopy());
+    const known = Math.max(acceptedEpoch, this.#context.shownEpoch);
+    outbox.send(link, type, makeZxid(known, 0), writer.takeCopy());
   }
 
   /**
@@ -116,6 +117,7 @@ export class JoinHandshake {
   receiveLeaderInfo(packet: QuorumPacket): string | undefined {
     const { acceptedEpoch, currentEpoch } = this.#context;
     const info = decodeLeaderInfo(packet.data);
+    this.#context.shownEpoch = 0;
     this.#takesProgress = info.takesProgress === true;
     this.#ensembleId = info.ensembleId;
     const { standing } = info;

@@ -56,7 +56,7 @@ export class Discovery {
     this.#votes = context.voters.bit(context.sid);
     // The newest configuration was made in some epoch; any leader under it needs a later one.
     const membershipEpoch = zxidEpoch(context.configs.newest.version);
-    this.#acceptedEpochMax = Math.max(context.acceptedEpoch, membershipEpoch);
+    this.#acceptedEpochMax = Math.max(context.acceptedEpoch, context.shownEpoch, membershipEpoch);
     this.#chooseEpoch();
   }
 

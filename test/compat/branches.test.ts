@@ -1,0 +1,73 @@
+/** An Ensemble server beside two ZooKeeper servers neither overrules them, nor loses what it knows. */
+import path from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { command, homeOf, nodesOn, replaceFolder } from "../support/ensemble/mistakes.ts";
+import { restartLeader, runAlone, whenReported, write } from "../support/ensemble/mistakes.ts";
+import { layOutSteady } from "../support/ensemble/presets.ts";
+import type { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
+import { installApacheZooKeeper } from "../support/installs/apache-zookeeper.ts";
+import { describeWithPeers } from "./support/real-peers.ts";
+
+const APACHE = [1, 2];
+const OURS = 3;
+
+async function startMixed(): Promise<TestEnsemble> {
+  const group = await layOutSteady(3);
+  onTestFinished(() => group.dispose());
+  await group.start("apache", APACHE);
+  await group.start("ensemble", OURS);
+  await write(group, [OURS], "/before");
+  return group;
+}
+
+await describeWithPeers("Branches beside ZooKeeper", [installApacheZooKeeper], () => {
+  test("ours rejoins after a start alone, but not after a write or a restore", async () => {
+    const group = await startMixed();
+    await runAlone(group, OURS, () => nodesOn(group, OURS));
+    await write(group, APACHE, "/first");
+    await group.start("ensemble", OURS);
+    expect(await nodesOn(group, OURS)).toEqual(["before", "first"]);
+
+    const { zooCfgPath, dataFolder } = group.member(OURS);
+    const mistakes = {
+      alone: () => runAlone(group, OURS, () => write(group, [OURS], "/alone")),
+      restored: async () => {
+        await group.stop(OURS);
+        expect((await command("restore", dataFolder, "--into", zooCfgPath)).exitCode).toBe(0);
+      },
+    };
+    for (const [name, mistake] of Object.entries(mistakes)) {
+      await mistake();
+      await write(group, APACHE, `/after-${name}`);
+      await group.startServer(OURS);
+      await restartLeader(group, APACHE);
+      await whenReported(group, OURS, "otherBranch");
+      await group.stop(OURS);
+      await command("rejoin", zooCfgPath, "--accept-data-loss");
+      await group.start("ensemble", OURS);
+    }
+    expect(await nodesOn(group, OURS)).toEqual([
+      "after-alone",
+      "after-restored",
+      "before",
+      "first",
+    ]);
+  });
+
+  test("ours refuses a ZooKeeper leader that has lost committed writes", async () => {
+    const group = await startMixed();
+    await group.pause(APACHE);
+    for (const id of APACHE) replaceFolder(homeOf(group, id), path.join(group.folder, `old-${id}`));
+    for (const id of APACHE) group.resume(id);
+    await write(group, [OURS], "/acknowledged");
+    await group.stop(OURS);
+    await group.kill(APACHE);
+    for (const id of APACHE) replaceFolder(path.join(group.folder, `old-${id}`), homeOf(group, id));
+    await group.start("apache", APACHE);
+    await group.startServer(OURS);
+    await whenReported(group, OURS, "lostWrites");
+    await runAlone(group, OURS, async () => {
+      expect(await nodesOn(group, OURS)).toEqual(["acknowledged", "before"]);
+    });
+  });
+});

@@ -1,0 +1,144 @@
+/** No disk overrules a quorum: starts without the other voters, foreign disks, and old ones. */
+import { readFileSync, writeFileSync } from "node:fs";
+import path from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import type { ZooCfg } from "../support/ensemble/member-layout.ts";
+import { command, givenUp, homeOf, nodesOn, replaceFolder } from "../support/ensemble/mistakes.ts";
+import { restartLeader, runAlone, whenReported, write } from "../support/ensemble/mistakes.ts";
+import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
+
+async function startWithData(settings: ZooCfg = {}): Promise<TestEnsemble> {
+  const group = await TestEnsemble.start(3, { syncLimit: 20, ...settings }, { timeoutMs: 60_000 });
+  onTestFinished(() => group.dispose());
+  await write(group, [3], "/before");
+  return group;
+}
+
+async function rejoin(group: TestEnsemble, id: number): Promise<void> {
+  await group.stop(id);
+  const done = await command("rejoin", group.member(id).zooCfgPath, "--accept-data-loss");
+  expect(done).toMatchObject({ exitCode: 0, stderr: "" });
+  await group.start("ensemble", id);
+}
+
+test.each([
+  ["as a standalone server", () => ""],
+  [
+    "with its own line",
+    (group: TestEnsemble) => `standaloneEnabled=false\n${group.serverLine(3)}\n`,
+  ],
+])("a member that ran %s, and was only read, rejoins by itself", async (_, ownLine) => {
+  const group = await startWithData({ "ensemble.bootstrap": "explicit" });
+  for (let start = 0; start < 2; start++) {
+    await runAlone(group, 3, () => nodesOn(group, 3), ownLine(group));
+  }
+  await write(group, [1, 2], "/acknowledged");
+  await group.start("ensemble", 3);
+  await restartLeader(group, [1, 2, 3]);
+  expect(await nodesOn(group, 3)).toEqual(["acknowledged", "before"]);
+  expect(givenUp(group, 3)).toEqual([]);
+  expect((await whenReported(group, 3, null)).state).toBe("well");
+});
+
+test("members that all ran alone form their quorum again", async () => {
+  const group = await startWithData();
+  await group.stop();
+  for (const id of group.ids) await runAlone(group, id, () => nodesOn(group, id));
+  await group.start("ensemble");
+  expect(await nodesOn(group, 1)).toEqual(["before"]);
+});
+
+test("a member that took a write alone stays out, until a person gives that write up", async () => {
+  const group = await startWithData();
+  await runAlone(group, 3, () => write(group, [3], "/alone"));
+  await write(group, [1, 2], "/acknowledged");
+  await group.startServer(3);
+  await restartLeader(group, [1, 2]);
+  expect(await nodesOn(group, 1)).toEqual(["acknowledged", "before"]);
+
+  const { state, next } = await whenReported(group, 3, "otherBranch");
+  expect(state).toBe("degraded");
+  expect(next[0]).toMatch(/give up the writes of server 3 .* after 0x1.*'ensemble rejoin /u);
+  expect(next[1]).toMatch(
+    /run alone from 0x1.*give up the writes of the leader.*'ensemble recover /u,
+  );
+
+  const { zooCfgPath } = group.member(3);
+  expect((await command("rejoin", zooCfgPath, "--accept-data-loss")).stderr).toContain(
+    "is running",
+  );
+  // On the wrong machine, the command loses nothing.
+  await rejoin(group, 1);
+  expect(givenUp(group, 1)).toEqual([]);
+  await group.stop(3);
+  expect((await command("rejoin", zooCfgPath)).exitCode).toBe(1);
+  await group.startServer(3);
+  await whenReported(group, 3, "otherBranch");
+
+  await rejoin(group, 3);
+  expect(await nodesOn(group, 3)).toEqual(["acknowledged", "before"]);
+  await group.stop();
+  await command("restore", ...givenUp(group, 3), "--into", zooCfgPath);
+  await runAlone(group, 3, async () =>
+    expect(await nodesOn(group, 3)).toEqual(["alone", "before"]),
+  );
+});
+
+test("a recovery from the odd member takes the others along, with their data set aside", async () => {
+  const group = await startWithData();
+  await runAlone(group, 3, () => write(group, [3], "/alone"));
+  await write(group, [1, 2], "/given-up");
+  await group.stop([1, 2]);
+  const { stdout } = await command("recover", group.member(3).zooCfgPath, "--accept-data-loss");
+  const lines = stdout.match(/^server\..*\n/gmu)!.join("");
+  for (const { zooCfgPath } of group.members.slice(0, 2)) {
+    const kept = readFileSync(zooCfgPath, "utf8").replaceAll(/^server\..*\n/gmu, "");
+    writeFileSync(zooCfgPath, `${kept}standaloneEnabled=false\n${lines}`);
+  }
+  await group.start("ensemble");
+  expect(await nodesOn(group, 1)).toEqual(["alone", "before"]);
+  expect([1, 2].map((id) => givenUp(group, id).length)).toEqual([1, 1]);
+});
+
+test("three servers shrink to one, which grows to three again", async () => {
+  const group = await startWithData();
+  await group.stop([3, 2, 1]);
+  await runAlone(group, 3, () => write(group, [3], "/alone"));
+  await group.wipe([1, 2]);
+  await group.start("ensemble", [3, 1]);
+  await group.start("ensemble", 2);
+  await restartLeader(group, [1, 2, 3]);
+  expect(await nodesOn(group, 2)).toEqual(["alone", "before"]);
+});
+
+test("another ensemble's disk with a higher epoch stays out, also without ensemble.id", async () => {
+  const [group, staging] = [await startWithData(), await startWithData()];
+  for (let round = 0; round < 3; round++) await restartLeader(staging, staging.ids);
+  await write(staging, [3], "/staging");
+  await Promise.all([group.stop(), staging.stop()]);
+  replaceFolder(homeOf(staging, 3), homeOf(group, 3));
+  await Promise.all([group.startServer(3), group.startServer(1)]);
+  const { state, next } = await whenReported(group, 3, "otherBranch");
+  expect([state, next[0]]).toEqual(["down", expect.stringContaining("start server 2")]);
+  await group.start("ensemble", 2);
+  expect(await nodesOn(group, 1)).toEqual(["before"]);
+});
+
+test("a member keeps committed writes that a rolled-back majority lacks", async () => {
+  const group = await startWithData();
+  await group.stop();
+  for (const id of [1, 2]) replaceFolder(homeOf(group, id), path.join(group.folder, `old-${id}`));
+  await group.start("ensemble");
+  await write(group, [3], "/acknowledged");
+  await group.stop([3, 2, 1]);
+  for (const id of [1, 2]) replaceFolder(path.join(group.folder, `old-${id}`), homeOf(group, id));
+  await group.start("ensemble", [1, 2]);
+  // The epoch passes that of server 3.
+  for (let round = 0; round < 4; round++) await restartLeader(group, [1, 2]);
+  await write(group, [1], "/later");
+  await group.startServer(3);
+  expect((await whenReported(group, 3, "lostWrites")).state).toBe("degraded");
+  await rejoin(group, 3);
+  expect(await nodesOn(group, 3)).toEqual(["before", "later"]);
+  expect(givenUp(group, 3)).toHaveLength(1);
+});
