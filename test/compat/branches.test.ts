@@ -32,8 +32,11 @@ await describeWithPeers("Branches beside ZooKeeper", [installApacheZooKeeper], (
     const mistakes = {
       alone: () => runAlone(group, OURS, () => write(group, [OURS], "/alone")),
       restored: async () => {
+        // A log after the leader's snapshot proves the moment.
+        await nodesOn(group, OURS);
         await group.stop(OURS);
-        expect((await command("restore", dataFolder, "--into", zooCfgPath)).exitCode).toBe(0);
+        const restored = await command("restore", dataFolder, "--into", zooCfgPath);
+        expect(restored.exitCode, restored.stderr).toBe(0);
       },
     };
     for (const [name, mistake] of Object.entries(mistakes)) {
