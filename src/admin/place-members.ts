@@ -19,9 +19,12 @@ export type SameAddress = (left: ServerAddress, right: ServerAddress) => boolean
 export function chooseConfig(seeds: readonly Seed[]): QuorumConfig | null {
   const [first, ...others] = seeds.flatMap(({ config }) => config ?? []);
   if (first === undefined) return null;
+  // A server that was started with only its own line has the same version as the others.
+  const isBetter = (a: QuorumConfig, b: QuorumConfig): boolean =>
+    a.version === b.version ? a.servers.size > b.servers.size : a.version > b.version;
   return others
     .filter((config) => isSameEnsemble(config, first))
-    .reduce((newest, config) => (config.version > newest.version ? config : newest), first);
+    .reduce((best, config) => (isBetter(config, best) ? config : best), first);
 }
 
 /** Returns a member for each line. A line without a client port gets the port of a seed. */
