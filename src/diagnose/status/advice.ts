@@ -26,6 +26,7 @@ export function adviseOn(known: Known, observation: Observation, doctor: string)
   // Nobody should give up data while a server is missing that could complete a quorum.
   const steps = [
     ...adviseOnMembers(known, areOthersUnknown),
+    ...adviseOnLostDisks(members, observation),
     ...adviseOnBranches(new Map(odd), observation),
     ...adviseOnAlerts(known),
   ];
@@ -62,8 +63,24 @@ function adviseOnMembers({ members }: Known, areOthersUnknown: boolean): string[
   const hasLeader = members.some(({ role }) => role === "leader" || role === "standalone");
   const causes = troubled.filter(({ problem }) => hasLeader || !effects.has(problem));
   return (causes.length > 0 || areOthersUnknown ? causes : troubled)
-    .filter(({ problem }) => !needsChoice(problem))
+    .filter(({ problem }) => !needsChoice(problem) && problem !== "tooFewWholeDisks")
     .map((member) => stepFor(member.problem, nameOf(member)));
+}
+
+/** Names the whole disk with the most data, because `recover` refuses all that are not whole. */
+function adviseOnLostDisks(members: readonly MemberStatus[], { probes }: Observation): string[] {
+  const waiting = members.flatMap((member, index) =>
+    member.problem === "tooFewWholeDisks" ? { member, report: reportOf(probes[index]) } : [],
+  );
+  const endOf = ({ report }: (typeof waiting)[number]): bigint => report?.standing?.lastZxid ?? 0n;
+  const isLost = ({ code }: { readonly code: string }): boolean =>
+    code === "incomplete-disk" || code === "resyncing-after-damage";
+  const [survivor] = waiting
+    .filter(({ report }) => report?.causes.some(isLost) !== true)
+    .sort((left, right) => Number(endOf(right) - endOf(left)));
+  if (survivor !== undefined) return [stepFor("tooFewWholeDisks", nameOf(survivor.member))];
+  if (waiting.length < members.length) return [];
+  return ["bring the lost disks back, or stop all servers, and restore a backup on each voter"];
 }
 
 /** Returns a sentence for each kind of gap in the table. */
