@@ -61,13 +61,18 @@ export class Disk {
   }
 
   rename(path: string, to: string): void {
-    this.file(path, "rename");
+    if (this.find(path) === undefined) throw systemError("ENOENT", "rename", path);
     this.#needFolder(dirname(to), "rename");
     this.#change({ kind: "rename", path, to });
   }
 
   remove(path: string): void {
     this.file(path, "unlink");
+    this.#change({ kind: "unlink", path });
+  }
+
+  removeFolder(path: string): void {
+    if (this.namesIn(path).length > 0) throw systemError("ENOTEMPTY", "rmdir", path);
     this.#change({ kind: "unlink", path });
   }
 
@@ -94,7 +99,7 @@ export class Disk {
   }
 
   /** Writes a file durably, to set the machine up. */
-  install(path: string, text: string): void {
+  install(path: string, content: string | Uint8Array): void {
     let folder = "";
     for (const part of dirname(path).split("/").slice(1)) {
       folder += `/${part}`;
@@ -102,7 +107,8 @@ export class Disk {
       this.#durable.set(folder, "folder");
     }
     const file = new SimFile();
-    file.writeDurably(Buffer.from(text), 0);
+    file.writeDurably(Buffer.from(content), 0);
+    this.#pending = this.#pending.filter((change) => change.path !== path);
     this.#live.set(path, file);
     this.#durable.set(path, file);
   }
@@ -152,5 +158,11 @@ function apply(names: Map<string, Node>, change: NameChange): void {
   }
   const node = names.get(change.path);
   names.delete(change.path);
-  if (change.kind === "rename" && node !== undefined) names.set(change.to, node);
+  if (change.kind !== "rename" || node === undefined) return;
+  names.set(change.to, node);
+  for (const [path, inner] of node === "folder" ? [...names] : []) {
+    if (!path.startsWith(`${change.path}/`)) continue;
+    names.delete(path);
+    names.set(change.to + path.slice(change.path.length), inner);
+  }
 }

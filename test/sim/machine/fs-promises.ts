@@ -1,4 +1,6 @@
 /** Replaces `node:fs/promises` in simulated processes. Has only the functions that are used. */
+import { constants } from "node:fs";
+import { dirname } from "node:path";
 import { systemError } from "./disk.ts";
 import { operations, type FileOperations } from "./file-operations.ts";
 import {
@@ -10,6 +12,8 @@ import {
   systemFile,
   writeTo,
 } from "./open-file.ts";
+
+export { constants };
 
 /** An open file or folder. */
 class SimFileHandle {
@@ -107,11 +111,14 @@ export function unlink(path: string): Promise<void> {
   return all.promise("change", () => all.disk.remove(path));
 }
 
-export function rm(path: string, { force = false } = {}): Promise<void> {
+export function rm(path: string, { force = false, recursive = false } = {}): Promise<void> {
   const all = operations();
   return all.promise("change", () => {
     if (force && all.disk.find(path) === undefined) return;
-    all.disk.remove(path);
+    if (recursive && all.disk.find(path) === "folder") {
+      all.disk.wipe(`${path}/`);
+      all.disk.removeFolder(path);
+    } else all.disk.remove(path);
   });
 }
 
@@ -144,16 +151,16 @@ export function lchown(path: string): Promise<void> {
   return access(path);
 }
 
-/** Fails, because only the operator calls it. */
-export function rmdir(path: string): Promise<never> {
-  return Promise.reject(systemError("ENOSYS", "rmdir", path));
+export function rmdir(path: string): Promise<void> {
+  const all = operations();
+  return all.promise("change", () => all.disk.removeFolder(path));
 }
 
-export function stat(path: string): Promise<{ size: number; mode: number }> {
+export function stat(path: string) {
   const all = operations();
   return all.promise("read", () => {
     const size = all.disk.find(path) === "folder" ? 0 : all.disk.file(path, "stat").size;
-    return { size, mode: 0o644 };
+    return { size, mode: 0o644, isDirectory: () => all.disk.find(path) === "folder" };
   });
 }
 
@@ -168,7 +175,8 @@ export function statfs(path: string): Promise<never> {
   return Promise.reject(systemError("ENOSYS", "statfs", path));
 }
 
-/** Fails, because only the commands for a stopped server call it. */
-export function mkdtemp(prefix: string): Promise<never> {
-  return Promise.reject(systemError("ENOSYS", "mkdtemp", prefix));
+export async function mkdtemp(prefix: string): Promise<string> {
+  const path = `${prefix}${operations().disk.namesIn(dirname(prefix)).length}`;
+  await mkdir(path);
+  return path;
 }

@@ -68,7 +68,8 @@ export class Socket extends EventEmitter implements StreamEnd {
     this.#port = port;
   }
 
-  write(bytes: Buffer, done?: () => void): boolean {
+  write(content: Buffer | string, done?: () => void): boolean {
+    const bytes = typeof content === "string" ? Buffer.from(content) : content;
     if (this.destroyed || this.#port === undefined) return false;
     this.bytesWritten += bytes.length;
     this.#lastActiveMs = this.#nowMs;
@@ -249,6 +250,8 @@ export function createConnection(to: Address, whenConnected?: () => void): Socke
   socket.use(networkOf(process).dial({ host: to.host, port: to.port }, socket));
   return socket;
 }
+
+export { createConnection as connect };
 
 export function isIP(text: string): number {
   return /^\d+\.\d+\.\d+\.\d+$/.test(text) ? 4 : text.includes(":") ? 6 : 0;

@@ -1,12 +1,27 @@
-/** Replaces `system/files/text-files.ts` in simulated processes. A server writes no such files. */
-function unused(): never {
-  throw new Error("A simulated server does not use text files");
+/** Replaces `system/files/text-files.ts` in simulated processes. Only commands write such files. */
+import { dirname } from "node:path";
+import { operations } from "./file-operations.ts";
+
+export function createFolder(folder: string): string | null {
+  const { disk } = operations();
+  if (disk.find(folder) !== undefined) return null;
+  const topmost = createFolder(dirname(folder));
+  disk.makeFolder(folder);
+  return topmost ?? folder;
 }
 
-export const createFolder = unused;
-export const readTextIfExists = unused;
-export const syncUserFile = unused;
-export const writeAtomically = unused;
+export function readTextIfExists(file: string): string | null {
+  const { disk } = operations();
+  return disk.find(file) === undefined ? null : disk.file(file, "open").bytes.toString();
+}
+
+export function writeAtomically(file: string, content: string | Uint8Array): void {
+  operations().disk.install(file, content);
+}
+
+export function syncUserFile(): never {
+  throw new Error("A simulated process syncs no files of users");
+}
 
 /** Simulated disks do not tell their free space. */
 export const isDiskFull = (): boolean => false;

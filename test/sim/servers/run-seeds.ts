@@ -6,31 +6,38 @@ import { fork } from "node:child_process";
 import type { Edit } from "../machine/substitution.ts";
 import type { SimOptions } from "./options.ts";
 import type { RunResult } from "./simulation.ts";
-import type { WorkerReport, WorkerTask } from "./worker.ts";
+import type { Scenario, WorkerReport, WorkerTask } from "./worker.ts";
 
-export interface SeedsRequest {
+export interface SeedsRequest<Options = SimOptions, Result = RunResult> {
   readonly seeds: readonly number[];
   /** Defects to plant. */
   readonly edits?: readonly Edit[];
-  readonly override?: Partial<SimOptions> | undefined;
+  readonly override?: Partial<Options> | undefined;
   readonly isFirstEnough?: boolean;
   readonly print?: (line: string) => void;
-  readonly finished?: (result: RunResult) => void;
+  readonly finished?: (result: Result) => void;
 }
 
 /** Runs the seeds one after the other in a process. Resolves to their results. */
 export function runSeeds(request: SeedsRequest): Promise<RunResult[]> {
+  return runScenario("servers", request);
+}
+
+export function runScenario<Options, Result>(
+  scenario: Scenario,
+  request: SeedsRequest<Options, Result>,
+): Promise<Result[]> {
   const { seeds, edits = [], override, isFirstEnough = false, print, finished } = request;
   const isVerbose = print !== undefined;
-  const task: WorkerTask = { seeds, edits, override, isFirstEnough, isVerbose };
+  const task: WorkerTask = { scenario, seeds, edits, override, isFirstEnough, isVerbose };
   const worker = fork(new URL("./worker.ts", import.meta.url), {
     execArgv: [],
     serialization: "advanced",
   });
   worker.send(task);
-  const results: RunResult[] = [];
+  const results: Result[] = [];
   return new Promise((resolve, reject) => {
-    worker.on("message", (message: WorkerReport) => {
+    worker.on("message", (message: WorkerReport<Result>) => {
       if (message.kind === "line") {
         print?.(message.line);
         return;

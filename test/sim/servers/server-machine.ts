@@ -16,9 +16,9 @@ import { Process } from "../machine/process.ts";
 import type { SimFile } from "../machine/sim-file.ts";
 import { Violation } from "../violation.ts";
 import { configFiles, dataFolder, firstRoles, hostOf } from "./config-files.ts";
-import type { Server, World } from "./world.ts";
+import type { MachineWorld, Server } from "./world.ts";
 
-const configFile = "/conf/zoo.cfg";
+export const configFile = "/conf/zoo.cfg";
 
 /** Longest pause before a server that has ended is restarted, in ms. */
 const restartMaxMs = 500;
@@ -27,7 +27,7 @@ export class ServerMachine implements Server {
   readonly sid: bigint;
   readonly host: string;
   readonly disk = new Disk();
-  readonly #world: World;
+  readonly #world: MachineWorld;
   readonly #rate: number;
   readonly #monotonicStartMs: number;
   #wallOffsetMs: number;
@@ -45,7 +45,7 @@ export class ServerMachine implements Server {
   #skewed: Replica["tree"] | undefined;
   #skewCount = 0;
 
-  constructor(sid: bigint, world: World) {
+  constructor(sid: bigint, world: MachineWorld) {
     const { random, options } = world;
     this.sid = sid;
     this.host = hostOf(sid);
@@ -119,6 +119,11 @@ export class ServerMachine implements Server {
     if (process === undefined || this.#stop === undefined) return;
     this.#world.note(this.sid, "is asked to stop");
     process.enter(this.#stop);
+  }
+
+  /** Keeps the supervisor from starting the server again, until the next `start`. */
+  keepDown(): void {
+    this.#isDown = true;
   }
 
   freeze(): void {
@@ -240,7 +245,7 @@ export class ServerMachine implements Server {
     if (!process.isAlive) return;
     // A running server that finds damage ends. The next start deals with the damage.
     const isRot = this.#isRotten && this.#replica !== undefined && isDamage(error);
-    if (!this.#mayGiveUp && !isRot) {
+    if (!this.#mayGiveUp && !isRot && this.#world.excuses?.(this.sid, error) !== true) {
       if (error instanceof Violation) throw error;
       const message = error instanceof Error ? error.message : String(error);
       throw new Violation("servers run until they are stopped", `server ${this.sid}: ${message}`);

@@ -6,29 +6,34 @@ import { once } from "node:events";
 import { reportUncaught } from "../machine/process.ts";
 import { substituteNode, type Edit } from "../machine/substitution.ts";
 import { installTimers } from "../machine/timers.ts";
-import type { SimOptions } from "./options.ts";
-import type { RunResult } from "./simulation.ts";
+import type * as Observer from "./observer.ts";
+import type * as Simulation from "./simulation.ts";
+
+/** The folder in test/sim with the `simulation.ts` and the `observer.ts` of a run. */
+export type Scenario = "servers" | "mistakes";
 
 export interface WorkerTask {
+  readonly scenario: Scenario;
   readonly edits: readonly Edit[];
   /** Seeds to run, in order. */
   readonly seeds: readonly number[];
-  readonly override: Partial<SimOptions> | undefined;
+  readonly override: object | undefined;
   /** Whether to stop at the first failure. */
   readonly isFirstEnough: boolean;
   readonly isVerbose: boolean;
 }
 
-export type WorkerReport =
-  | { readonly kind: "run"; readonly result: RunResult }
+export type WorkerReport<Result = Simulation.RunResult> =
+  | { readonly kind: "run"; readonly result: Result }
   | { readonly kind: "line"; readonly line: string };
 
 const [task] = (await once(process, "message")) as [WorkerTask];
 const report = (message: WorkerReport): void => void process.send?.(message);
 
 substituteNode(task.edits);
-const { installObserver } = await import("./observer.ts");
-const { runSimulation } = await import("./simulation.ts");
+const folder = `../${task.scenario}`;
+const { installObserver } = (await import(`${folder}/observer.ts`)) as typeof Observer;
+const { runSimulation } = (await import(`${folder}/simulation.ts`)) as typeof Simulation;
 installTimers();
 installObserver();
 for (const event of ["uncaughtException", "unhandledRejection"]) {

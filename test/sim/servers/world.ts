@@ -50,13 +50,18 @@ export interface Server {
   canHandOver(leadership: Leadership): void;
 }
 
-export interface World extends ProcessHost {
+export interface MachineWorld extends ProcessHost {
   readonly options: SimOptions;
   readonly random: Random;
   readonly network: Tcp;
-  readonly history: History;
-  readonly servers: readonly Server[];
   loggerOf(sid: bigint): Logger;
   /** Adds an event to the trace; `who` is a server's id, or 0. */
   note(who: bigint, what: string, ...details: unknown[]): void;
+  /** Whether a server may end with this error although its disk has no fault. @default no */
+  excuses?(sid: bigint, error: unknown): boolean;
+}
+
+export interface World extends MachineWorld {
+  readonly history: History;
+  readonly servers: readonly Server[];
 }

@@ -1,0 +1,195 @@
+/** Carries out the steps that `status` and the commands advise, word for word. */
+import type { Status } from "../../../src/diagnose/status/status-result.ts";
+import { Violation } from "../violation.ts";
+import { linesOf, type Member } from "./member.ts";
+import type { Site } from "./site.ts";
+
+const STEPS_MAX = 12;
+
+interface Advised {
+  readonly site: Site;
+  readonly status: Status;
+  /** The end of the step, which has the command. */
+  readonly text: string;
+  /** The servers that `text` names. */
+  readonly named: readonly Member[];
+}
+
+/** Returns false if the step cannot be carried out, so that a person would take another. */
+type Action = (advised: Advised) => boolean;
+
+/** A step without an action asks for a look or for patience. */
+const steps: readonly (readonly [name: string, words: RegExp, action?: Action])[] = [
+  [
+    "rejoin",
+    /: stop server .*, run 'ensemble rejoin zoo.cfg --accept-data-loss' there, .*/u,
+    rejoin,
+  ],
+  [
+    "recover",
+    /: stop all servers, run 'ensemble recover zoo.cfg --accept-data-loss' on .*/u,
+    recover,
+  ],
+  ["recover", /^bring the lost disks back, or run 'ensemble recover zoo.cfg' on .*/u, recover],
+  [
+    "restore",
+    /^(?:or, )?to keep the data of .*: stop the other voters, run 'ensemble restore .*/u,
+    restore,
+  ],
+  [
+    "undo",
+    /^(?:or, )?to keep the data of .*: stop the other voters, run the 'To undo it' .*/u,
+    restore,
+  ],
+  [
+    "correct lines",
+    /^take .* out of the clients' connection strings, or correct its server.N lines/u,
+    correctLines,
+  ],
+  [
+    "empty folder",
+    /^give .* its own data folder back, or start it with an empty one/u,
+    emptyFolder,
+  ],
+  ["start", /^start .*; if it ends or is still loading its data, its log tells why/u, start],
+  ["restart", /^check the network of .*; restart it if it does not step down/u, restart],
+  [
+    "restore a backup",
+    /^bring the lost disks back, or stop all servers, and restore a backup .*/u,
+    restoreBackup,
+  ],
+  ["restart", /^look at .*, because it had other data than a quorum in the last hour/u, restart],
+  [
+    "warning",
+    /^there were \d+ new leaders|, because it has moved damaged files aside|, because its digest was wrong/u,
+  ],
+  ["wait", /^wait (?:for|until) /u],
+  ["look", /^check (?:that .* reaches|the disk|the network between)|^if the cause stays unclear/u],
+];
+
+/** Follows the advice until `status` is WELL. */
+export function followAdvice(site: Site): void {
+  for (let count = 0; ; count++) {
+    const status = site.settle();
+    if (status.state === "well") break;
+    if (count === STEPS_MAX) {
+      throw new Violation("the advice leads to WELL", `it is still: ${status.next.join("; ")}`);
+    }
+    takeStep(site, status);
+  }
+  if (site.members.every(({ isAlone }) => !isAlone)) return;
+  // The last step of a recovery, in docs/operate/recovery.md.
+  site.stage.note(0n, "ADMIN puts the old configuration back");
+  for (const member of site.members) member.hold();
+  for (const member of site.members) member.configure(linesOf(site.members));
+  site.expectWell("a recovered ensemble gets its voters back");
+}
+
+function takeStep(site: Site, status: Status): void {
+  const { stage } = site;
+  const known = status.next.map((step) => {
+    stage.note(0n, "ADVICE", step);
+    const found = steps.find(([, words]) => words.test(step));
+    if (found === undefined) throw new Violation("the advice is understood", step);
+    const [name, words, action] = found;
+    return { name, action, text: words.exec(step)?.[0] ?? "" };
+  });
+  for (const { name, action, text } of stage.some(known)) {
+    if (action === undefined) continue;
+    const named = Array.from(text.matchAll(/10\.0\.0\.(\d):/gu), ([, sid = ""]) =>
+      site.member(sid),
+    );
+    stage.note(0n, "ADMIN takes", name, text);
+    const isTaken = action({ site, status, text, named });
+    stage.count(`step ${name}${isTaken ? "" : " refused"}`);
+    if (isTaken) return;
+  }
+  stage.count("step wait");
+}
+
+function rejoin({ site, status, text, named }: Advised): boolean {
+  const leader = site.member(status.leader ?? 0);
+  const done = named.map((member) => {
+    member.hold();
+    const isDone = site.commands.rejoin(member, leader);
+    if (text.includes("give it the leader's server.N lines")) member.configure(leader.lines);
+    member.release();
+    return isDone;
+  });
+  return done.includes(true);
+}
+
+function recover({ site, named: [survivor] }: Advised): boolean {
+  const { members, commands } = site;
+  for (const member of members) member.hold();
+  const isDone = survivor !== undefined && commands.recover(survivor);
+  for (const member of isDone ? members.filter((one) => one !== survivor) : []) {
+    if (member.historyFiles.length > 0) commands.rejoin(member, survivor!);
+    member.configure(survivor!.lines, "explicit");
+  }
+  for (const member of members) member.release();
+  return isDone;
+}
+
+function restore({ site, text }: Advised): boolean {
+  const sids = text.slice(0, text.indexOf("), a restore to ")).matchAll(/10\.0\.0\.(\d):/gu);
+  const kept = Array.from(sids, ([, sid = ""]) => site.member(sid));
+  const moment = kept[0]?.facts.restored?.moment;
+  const others = site.members.filter((member) => !kept.includes(member));
+  for (const member of others) member.hold();
+  const done = others.map((member) => {
+    return moment === undefined
+      ? site.commands.undo(member)
+      : site.commands.restore(member, moment);
+  });
+  for (const member of others) member.release();
+  return done.includes(true);
+}
+
+function restoreBackup({ site }: Advised): boolean {
+  const { stage, members, commands, backups } = site;
+  for (const member of members) member.hold();
+  const isDone = stage.some(backups).some(({ image }) => {
+    return members.every((member) => commands.restore(member, { backup: image, zxid: undefined }));
+  });
+  for (const member of members) member.release();
+  return isDone;
+}
+
+function correctLines({ site, status, named }: Advised): boolean {
+  const leader = status.leader === null ? undefined : site.member(status.leader);
+  const isUsable = leader?.lines.length === site.members.length;
+  for (const member of named) {
+    member.hold();
+    member.configure(isUsable ? leader.lines : linesOf(site.members));
+    member.release();
+  }
+  return true;
+}
+
+function emptyFolder({ site, named }: Advised): boolean {
+  for (const member of named) {
+    member.hold();
+    site.ledger.byHand(() => member.putImage());
+    member.release();
+  }
+  return true;
+}
+
+function start(advised: Advised): boolean {
+  const { message } = advised.named[0]?.refusal ?? {};
+  if (message === undefined) return restart(advised);
+  if (/no other server/iu.test(message))
+    return correctLines({ ...advised, status: { ...advised.status, leader: null } });
+  // Nobody knows whether the logs are complete.
+  if (message.includes("but no snapshot to start from")) return emptyFolder(advised);
+  throw new Violation("the advice is understood", message);
+}
+
+function restart({ named }: Advised): boolean {
+  for (const member of named) {
+    member.hold();
+    member.release();
+  }
+  return true;
+}

@@ -1,0 +1,43 @@
+/**
+ * Runs whole servers with a careless administrator from the command line:
+ *
+ *     npm run sim:mistakes -- --seed 42 [--verbose]
+ *     npm run sim:mistakes -- --seeds 200 [--from 1]
+ *
+ * Prints each failure, then how often each mistake, step and clause of the rule has occurred. Exits
+ * with 1 if a seed failed.
+ */
+import { parseArgs } from "node:util";
+import { optionsOf } from "./options.ts";
+import { runMistakes, seedsFrom, sumCounts } from "./run-seeds.ts";
+
+const { values } = parseArgs({
+  options: {
+    seed: { type: "string" },
+    seeds: { type: "string", default: "100" },
+    from: { type: "string", default: "1" },
+    verbose: { type: "boolean", default: false },
+  },
+});
+
+const first = Number(values.seed ?? values.from);
+const count = values.seed === undefined ? Number(values.seeds) : 1;
+if (![first, count].every((number) => Number.isSafeInteger(number) && number > 0)) {
+  throw new Error("Expected --seed N, or --seeds N [--from N], with whole numbers");
+}
+
+const results = await runMistakes({
+  seeds: seedsFrom(first, count),
+  ...(values.verbose && { print: (line: string) => console.log(line) }),
+  finished: ({ seed, failure }) => {
+    if (failure === undefined) return;
+    console.log(`Seed ${seed}: ${values.verbose ? failure.stack : failure.message}`);
+    console.log(`  repeat: npm run sim:mistakes -- --seed ${seed} --verbose`);
+    console.log(`  options: ${JSON.stringify(optionsOf(seed))}`);
+  },
+});
+
+const failed = results.filter(({ failure }) => failure !== undefined).length;
+for (const [name, sum] of Object.entries(sumCounts(results))) console.log(`${name}: ${sum}`);
+console.log(`${count - failed} passed, ${failed} failed`);
+process.exitCode = failed === 0 ? 0 : 1;

@@ -1,0 +1,83 @@
+/**
+ * One run of whole servers with a careless administrator. In each round, clients write and servers
+ * crash, the administrator makes mistakes, and then follows the advice of `status` until it is WELL.
+ * `ledger.ts` has the rule for acknowledged writes. A run depends only on its seed and options.
+ */
+import { Violation } from "../violation.ts";
+import { followAdvice } from "./advice.ts";
+import { mistakes } from "./mistakes.ts";
+import { optionsOf, type MistakeOptions } from "./options.ts";
+import { Site } from "./site.ts";
+import { Stage } from "./stage.ts";
+
+export interface MistakeRequest {
+  readonly seed: number;
+  readonly override?: Partial<MistakeOptions> | undefined;
+  readonly print?: ((line: string) => void) | undefined;
+}
+
+export interface MistakeResult {
+  readonly seed: number;
+  /** How often each mistake, step and clause of the rule has occurred. */
+  readonly counts: Readonly<Record<string, number>>;
+  readonly actions: number;
+  readonly failure?: { readonly rule: string; readonly message: string; readonly stack: string };
+}
+
+export function runSimulation({ seed, override, print }: MistakeRequest): MistakeResult {
+  const stage = new Stage(seed, { ...optionsOf(seed), ...override }, print);
+  const site = new Site(stage);
+  const result = () => ({ seed, counts: stage.counts, actions: stage.scheduler.actionCount });
+  try {
+    begin(site);
+    for (let round = 0; round < stage.settings.rounds; round++) playRound(site);
+    return result();
+  } catch (error) {
+    if (!(error instanceof Error)) throw error;
+    const rule = error instanceof Violation ? error.rule : "nothing crashes";
+    return { ...result(), failure: { rule, message: error.message, stack: error.stack ?? "" } };
+  } finally {
+    for (const { machine } of site.members) machine.process?.end();
+  }
+}
+
+/** The machines may first serve another ensemble, whose disks are kept. */
+function begin(site: Site): void {
+  const { stage, members } = site;
+  if (stage.settings.mistakes.includes("foreignDisk") || stage.chance(0.3)) {
+    site.form();
+    site.work(2_000);
+    site.expectWell("crashes heal");
+    for (const member of members) member.hold();
+    site.foreign = members.map((member) => member.takeImage());
+    site.writers.pause();
+  }
+  site.form();
+}
+
+function playRound(site: Site): void {
+  const { stage } = site;
+  const { settings } = stage;
+  site.work(1_000);
+  site.backUp();
+  site.work(1_000);
+  const isCalm = stage.chance(settings.calmChance);
+  // Promises about one mistake hold only if the ensemble was well before it.
+  const isWell = isCalm || stage.chance(0.5);
+  if (isWell) site.expectWell("crashes heal");
+  if (isCalm) site.stayCalm();
+  const count = stage.between(1, settings.inRowMax);
+  const absent = stage.chance(settings.absenceChance) ? stage.pick(site.members) : undefined;
+  absent?.hold();
+  if (absent !== undefined && stage.chance(0.5)) site.work(1_000);
+  for (let index = 0; index < count; index++) {
+    const name = stage.pick(settings.mistakes);
+    stage.note(0n, "MISTAKE", name);
+    stage.count(`mistake ${name}`);
+    const expectation = mistakes[name](site);
+    site.work(1_200);
+    if (isWell && count === 1 && absent === undefined) expectation?.(site);
+    else if (stage.chance(0.2)) site.backUp();
+  }
+  followAdvice(site);
+}
