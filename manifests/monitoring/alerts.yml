@@ -124,6 +124,18 @@ groups:
             First step: Read the error.
               grep -E 'Snapshot failed|Snapshot put off' $LOG | tail
             Runbook: ensemble runbook EnsembleSnapshotsFail{{ with $labels.servers }} -s {{ . }}{{ end }}
+      - alert: EnsembleFilesDeleted
+        expr: ensemble_missing_files{job="ensemble"} > 0 or increase(ensemble_deleted_files_total{job="ensemble"}[1h]) > 0
+        for: 0m
+        labels:
+          severity: warning
+        annotations:
+          summary: Files that member {{ $labels.instance }} of {{ $labels.ensemble }} needs were deleted
+          description: |-
+            None once the files are back. Until then `ensemble status` calls the ensemble degraded, and a member that is killed lacks writes that it has acknowledged.
+            First step: See whether files are still missing. If so, do not stop the member.
+              ensemble status{{ with $labels.servers }} -s {{ . }}{{ end }}
+            Runbook: ensemble runbook EnsembleFilesDeleted{{ with $labels.servers }} -s {{ . }}{{ end }}
       - alert: EnsembleTreesDiffer
         expr: increase(digest_mismatches_count{job="ensemble"}[1h]) > 0 and digest_mismatches_count{job="ensemble"} > 0
         for: 0m

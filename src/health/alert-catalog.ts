@@ -38,6 +38,7 @@ export const ALERT_CATALOG = {
   EnsembleDiskStalls: own("check the disk with 'iostat -x 1' and 'dmesg', or replace it"),
   EnsembleDiskSlow: own("give the log a faster disk, or one of its own"),
   EnsembleSnapshotsFail: own("read the error in the log, and check the space and the rights"),
+  EnsembleFilesDeleted: own("stop what deletes its files, and read in its log which they were"),
   EnsembleTreesDiffer: own(
     "keep its files for a bug report, and replace its data only if a majority has other data",
   ),

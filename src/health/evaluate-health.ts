@@ -67,6 +67,13 @@ const RULES: Readonly<Record<MemberAlert, Rule>> = {
   EnsembleSnapshotsFail: (subject) =>
     growth(subject, "snapshotFailures", LIMITS.snapshotFailureHours * 60) > 0 &&
     "a snapshot failed in the last hour",
+  EnsembleFilesDeleted: (subject) => {
+    if ((subject.now.missingFiles ?? 0) > 0) {
+      return { fault: "files that its next start needs are missing: do not stop it" };
+    }
+    const count = growth(subject, "deletedFiles", LIMITS.deletedFileHours * 60);
+    return count > 0 && "files that it needs were deleted in the last hour, and written again";
+  },
   EnsembleHistoryDamaged: (subject) => {
     if ((subject.now.quarantines ?? 0) === 0) return false;
     // Its clients may have read wrong data, and the cause is still there.

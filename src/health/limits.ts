@@ -9,6 +9,7 @@ export const LIMITS = {
   writeMs: 500,
   latencyMinutes: 5,
   snapshotFailureHours: 1,
+  deletedFileHours: 1,
   mismatchHours: 1,
   quotaShare: 0.9,
   childCounter: { share: 0.8, trendShare: 0.25, trendDays: 14 },

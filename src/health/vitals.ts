@@ -12,6 +12,8 @@ export interface Vitals {
   readonly snapshotBytes?: number;
   readonly isDiskStalled?: boolean;
   readonly quarantines?: number;
+  /** Files that its next start would lack. */
+  readonly missingFiles?: number;
   readonly outstanding?: number;
   readonly sessions?: number;
   /** The used shares of limits, from 0 to 1. */
@@ -33,6 +35,7 @@ export interface Counts {
   readonly writes: number;
   readonly slowWrites: number;
   readonly snapshotFailures: number;
+  readonly deletedFiles: number;
   readonly mismatches: number;
   /** Times that it has replaced its tree with that of a quorum. */
   readonly repairs: number;

@@ -105,6 +105,8 @@ function readGauges(parts: ServerParts): ServerGauges {
     filesByKey: storage.filesByKey,
     safetyCodes: findings.map(({ code }) => code),
     quarantineCount: storage.quarantineCount,
+    deletedFiles: storage.kept.deletedCount,
+    missingFiles: storage.kept.missingCount,
   };
 }
 

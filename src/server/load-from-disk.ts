@@ -26,7 +26,7 @@ const INITIALISE_NAME = "initialize";
 /** Only a server with other voters can get a lost log back. */
 export function lostLogRule(config: ServerConfig): StorageOptions["lostLog"] {
   if (existsSync(resolve(config.dataDir, INITIALISE_NAME))) return "accept";
-  return hasOtherVoters(config) ? "incomplete" : undefined;
+  return hasOtherVoters(config) ? "incomplete" : "refuse";
 }
 
 /** Loads the state from the disk. Also returns the options for loading it again later. */

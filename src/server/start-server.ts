@@ -161,6 +161,7 @@ async function openAndStart(context: StartContext): Promise<RunningServer> {
     trustEmpty: config.snapshotTrustEmpty,
     createFolders: config.dataDirAutocreate,
     lostLog: lostLogRule(config),
+    keepsFiles: true,
     forceSync: config.forceSync,
     txnLogSizeLimitBytes: Math.max(0, config.txnLogSizeLimitKb) * 1024,
     fsyncWarningThresholdMs: config.fsyncWarningThresholdMs,

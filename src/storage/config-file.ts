@@ -4,14 +4,14 @@
  * replaced as a whole, and stays with the data that it belongs to. ZooKeeper has no such file and
  * ignores it.
  */
-import type { Folder } from "./folders/folder.ts";
+import type { Folder, TextWriter } from "./folders/folder.ts";
 
 const ACTIVE_NAME = "activeConfig";
 
 /** Far larger than a configuration with 255 servers. */
 const CONFIG_BYTES_MAX = 1024 * 1024;
 
-export function saveActiveConfig(folder: Folder, text: string): Promise<void> {
+export function saveActiveConfig(folder: TextWriter, text: string): Promise<void> {
   return folder.replaceText(ACTIVE_NAME, text);
 }
 

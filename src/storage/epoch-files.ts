@@ -5,7 +5,7 @@
  * a whole.
  */
 import type { Logger } from "../base/index.ts";
-import type { Folder } from "./folders/folder.ts";
+import type { Folder, TextWriter } from "./folders/folder.ts";
 import { StorageError } from "./storage-error.ts";
 
 /** The epochs of a server. 0 before the first election. */
@@ -20,11 +20,11 @@ const CURRENT_NAME = "currentEpoch";
 /** Larger than any epoch with its line end. */
 const EPOCH_BYTES_MAX = 64;
 
-export function saveAcceptedEpoch(folder: Folder, epoch: number): Promise<void> {
+export function saveAcceptedEpoch(folder: TextWriter, epoch: number): Promise<void> {
   return folder.replaceText(ACCEPTED_NAME, String(epoch));
 }
 
-export function saveCurrentEpoch(folder: Folder, epoch: number): Promise<void> {
+export function saveCurrentEpoch(folder: TextWriter, epoch: number): Promise<void> {
   return folder.replaceText(CURRENT_NAME, String(epoch));
 }
 

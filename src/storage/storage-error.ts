@@ -14,6 +14,7 @@ import { errnoOf, CodedError, messageOf } from "../base/index.ts";
  *   server must not start, but the file is undamaged.
  * - `bad-key-file`: the key file cannot be read, or has something other than keys.
  * - `missing-snapshot`: the log exists, but not the snapshot that it builds on.
+ * - `missing-log`: the newest log was deleted, and no other server has its transactions.
  * - `wrong-ensemble`: the data belongs to another ensemble than the server.
  * - `missing-folder`: a data folder does not exist, and must not be created.
  * - `misplaced-files`: no server reads some logs or snapshots, because of their folder or name.
@@ -37,6 +38,7 @@ export type StorageErrorCode =
   | "bad-key-file"
   | "wrong-ensemble"
   | "missing-snapshot"
+  | "missing-log"
   | "missing-folder"
   | "misplaced-files"
   | "locked"

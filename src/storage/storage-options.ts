@@ -26,10 +26,13 @@ export interface StorageOptions {
   /** Whether missing folders are created, including `version-2`. @default true */
   readonly createFolders?: boolean;
   /**
-   * What follows if the `dataLogDir` is lost: the disk counts as incomplete, or the snapshots count
-   * as the whole history, also after an earlier loss. @default nobody looks for a loss
+   * What follows if logs are lost: the disk counts as incomplete, the start is refused if the loss
+   * is proven, or the files count as the whole history, also after an earlier loss.
+   * @default nobody looks for a loss
    */
-  readonly lostLog?: "incomplete" | "accept" | undefined;
+  readonly lostLog?: "incomplete" | "refuse" | "accept" | undefined;
+  /** Whether `checkFiles` and `close` write deleted files again. @default false */
+  readonly keepsFiles?: boolean;
   /** Whether `sync` waits for the disk. If not, a power failure loses acknowledged writes. */
   readonly forceSync: boolean;
   /** Size in bytes at which a log file is followed by a new one. @default 0, no limit */

@@ -20,11 +20,12 @@ import { readActiveConfig, saveActiveConfig } from "./config-file.ts";
 import type { DiskKeys } from "./encryption/disk-keys.ts";
 import { recoverEpochs, saveAcceptedEpoch, saveCurrentEpoch } from "./epoch-files.ts";
 import { openDataFolders, type DataFolders } from "./folders/data-folders.ts";
+import { FileKeeper, type FileCheck } from "./keeping/file-keeper.ts";
 import { truncateLogs } from "./log/log-folder.ts";
 import { LogHistory } from "./log/log-history.ts";
 import { LogRetention } from "./log/log-retention.ts";
 import { TxnLog } from "./log/txn-log.ts";
-import { Quarantine, type Damage } from "./recovery/quarantine.ts";
+import { MARK_NAME, Quarantine, type Damage } from "./recovery/quarantine.ts";
 import { recoverHistory, type RecoveryTarget } from "./recovery/recovery.ts";
 import { SnapshotStore, type SnapshotInfo } from "./snapshots/snapshot-store.ts";
 import { StorageError, isOutOfSpace } from "./storage-error.ts";
@@ -41,6 +42,7 @@ export class Storage {
   readonly #log: TxnLog;
   readonly #retention: LogRetention;
   readonly #quarantine: Quarantine;
+  readonly #keeper: FileKeeper;
   /** Zxid of the last appended or recovered transaction; null until `recover`. */
   #lastZxid: bigint | null = null;
   #hasSnapshot = false;
@@ -48,8 +50,6 @@ export class Storage {
   #generation = 0;
   /** Resolves when the last of the operations that run one after the other has ended. */
   #queue: Promise<void> = Promise.resolve();
-  /** Like `#queue`, for epochs and other small files, which must not wait for a snapshot. */
-  #epochQueue: Promise<void> = Promise.resolve();
   #isClosed = false;
 
   private constructor(options: StorageOptions, folders: DataFolders) {
@@ -69,15 +69,27 @@ export class Storage {
       forceSync: options.forceSync,
       sizeLimitBytes: options.txnLogSizeLimitBytes ?? 0,
       syncWarningMs: options.fsyncWarningThresholdMs ?? FSYNC_WARNING_THRESHOLD_MS,
-      created: () => void folders.keyRing?.recount(),
+      created: (zxid, writer) => {
+        this.#keeper.logCreated(zxid, writer);
+        void folders.keyRing?.recount();
+      },
+      reclaim: () => folders.reclaim(),
     });
+    const log = {
+      lastZxid: () => this.#lastZxid ?? 0n,
+      seal: () => this.#log.seal(),
+      lost: (upTo: bigint) => {
+        if (upTo > this.#retention.floor) this.#retention.floor = upTo;
+      },
+    };
+    this.#keeper = new FileKeeper(folders, log, options);
   }
 
   /**
    * Opens the storage: creates missing folders, locks them against other servers, and removes the
    * leftovers of interrupted writes.
    * @throws StorageError `missing-folder`, `not-writable`, `locked`, `misplaced-files`, `no-space`,
-   * `missing-key` or `io`.
+   * `missing-key`, `missing-log` or `io`.
    */
   static async open(options: StorageOptions): Promise<Storage> {
     assert(options.snapRetainCount >= 1, "At least one snapshot must be kept");
@@ -127,6 +139,16 @@ export class Storage {
     if (this.#quarantine.count > 0) await this.#quarantine.recount();
   }
 
+  /** What `checkFiles` has found. */
+  get kept(): Readonly<Pick<FileKeeper, "deletedCount" | "missingCount" | "lostUpTo">> {
+    return this.#keeper;
+  }
+
+  /** Writes files again that the next start needs, and that were deleted. @throws StorageError */
+  checkFiles(how: FileCheck): Promise<void> {
+    return this.#isClosed ? Promise.reject(closed()) : this.#keeper.check(how);
+  }
+
   /** The number of logs and snapshots by the id of their key; empty without a key file. */
   get filesByKey(): ReadonlyMap<string, number> {
     return this.#folders.keyRing?.fileCounts ?? new Map();
@@ -158,8 +180,10 @@ export class Storage {
     this.#generation += 1;
     return this.#exclusive(async () => {
       await this.#log.finishFile();
+      await this.#keeper.prepare();
+      await this.#keeper.letGo();
       this.#lastZxid = null;
-      await this.#quarantine.begin(damage);
+      await this.#keeper.changeTexts(() => this.#quarantine.begin(damage));
     });
   }
 
@@ -179,6 +203,7 @@ export class Storage {
   ): Promise<RecoveredState> {
     return this.#exclusive(async () => {
       await this.#log.finishFile();
+      await this.#prepareToRead("corrupt-log");
       if (this.#lastZxid === null) await this.#quarantine.resume();
       await this.#finishInstall();
       const source = {
@@ -193,7 +218,10 @@ export class Storage {
         bytes: recentBytes,
       });
       const lastEpoch = zxidEpoch(history.lastZxid);
-      const epochs = await recoverEpochs(this.#folders.snapshots, lastEpoch, this.#options.logger);
+      const epochs = await this.#keeper.changeTexts(() =>
+        recoverEpochs(this.#folders.snapshots, lastEpoch, this.#options.logger),
+      );
+      await this.#keeper.takeStock(history.snapshotZxid, history.lastZxid);
       this.#lastZxid = history.lastZxid;
       this.#hasSnapshot = history.snapshotZxid >= 0n;
       this.#retention.floor = history.logFloor;
@@ -204,6 +232,14 @@ export class Storage {
       });
       return { ...history, ...epochs };
     });
+  }
+
+  /** @throws StorageError with `code` if the files would show less than this server has. */
+  async #prepareToRead(code: "corrupt-log" | "missing-snapshot"): Promise<void> {
+    await this.#keeper.prepare();
+    if (this.#keeper.lostUpTo === null) return;
+    const file = this.#folders.logs.path;
+    throw new StorageError(code, `Cannot read the history in '${file}': files are lost`, { file });
   }
 
   /**
@@ -252,12 +288,14 @@ export class Storage {
     this.#generation += 1;
     return this.#exclusive(async () => {
       await this.#log.finishFile();
+      await this.#prepareToRead("missing-snapshot");
       const snapshots = await this.#snapshots.list();
       if (!snapshots.some((snapshot) => snapshot.zxid <= zxid)) {
         const file = this.#folders.snapshots.path;
         const message = `Cannot truncate to ${formatHex(zxid)}: no snapshot in '${file}' is so old`;
         throw new StorageError("missing-snapshot", message, { file });
       }
+      await this.#keeper.letGo();
       await this.#snapshots.removeAbove(zxid);
       await truncateLogs(this.#folders.logs, zxid, this.#options.logger);
       if (this.#lastZxid !== null && this.#lastZxid > zxid) this.#lastZxid = zxid;
@@ -266,13 +304,14 @@ export class Storage {
 
   /** Durably sets `acceptedEpoch`. */
   saveAcceptedEpoch(epoch: number): Promise<void> {
-    return this.#saveEpoch(() => saveAcceptedEpoch(this.#folders.snapshots, epoch));
+    return this.#saveEpoch(() => saveAcceptedEpoch(this.#keeper.texts, epoch));
   }
 
   /** Durably sets `currentEpoch`. The initial history of that epoch must be on the disk. */
   saveCurrentEpoch(epoch: number): Promise<void> {
     return this.#saveEpoch(async () => {
-      await saveCurrentEpoch(this.#folders.snapshots, epoch);
+      await saveCurrentEpoch(this.#keeper.texts, epoch);
+      this.#keeper.texts.forget(MARK_NAME);
       await this.#quarantine.end();
     });
   }
@@ -288,14 +327,15 @@ export class Storage {
 
   /** Durably replaces the disk's volume record. */
   saveVolume(record: VolumeRecord): Promise<void> {
-    return this.#saveEpoch(() => saveVolumeRecord(this.#folders.snapshots, record));
+    return this.#saveEpoch(() => saveVolumeRecord(this.#keeper.texts, record));
   }
 
   /** Durably changes some fields of the volume record, as the earlier calls have left it. */
   amendVolume(changes: Partial<VolumeRecord>): Promise<void> {
     return this.#saveEpoch(async () => {
-      const record = (await this.readVolume()) ?? plainVolume;
-      await saveVolumeRecord(this.#folders.snapshots, { ...record, ...changes });
+      const { texts } = this.#keeper;
+      const record = (await readVolumeRecord(texts)) ?? plainVolume;
+      await saveVolumeRecord(texts, { ...record, ...changes });
     });
   }
 
@@ -306,7 +346,7 @@ export class Storage {
 
   /** Durably saves the configuration that is in force. */
   saveActiveConfig(text: string): Promise<void> {
-    return this.#saveEpoch(() => saveActiveConfig(this.#folders.snapshots, text));
+    return this.#saveEpoch(() => saveActiveConfig(this.#keeper.texts, text));
   }
 
   /**
@@ -337,10 +377,13 @@ export class Storage {
     this.#generation += 1;
     const zxid = info.lastProcessedZxid;
     return this.#exclusive(async () => {
+      await this.#keeper.prepare(true);
       await this.#snapshots.writeAside(chunks, info, () => this.#isClosed);
       await this.#log.finishFile();
+      await this.#keeper.letGo();
       await this.#snapshots.decideInstall(zxid);
       await this.#finishInstall();
+      await this.#keeper.takeStock(zxid, zxid);
       this.#hasSnapshot = true;
       this.#lastZxid = zxid;
       // The rest of the log may be the end of the history that was replaced.
@@ -383,7 +426,7 @@ export class Storage {
   async close(): Promise<void> {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    await Promise.all([this.#queue, this.#epochQueue]);
+    await Promise.all([this.#queue, this.#keeper.texts.inTurn(() => Promise.resolve())]);
     try {
       if (this.#log.failure === null) await this.#log.finishFile();
     } catch (error) {
@@ -392,6 +435,7 @@ export class Storage {
       const bytes = this.#log.pendingBytes;
       this.#options.logger.warn("Closed on a full disk: the last writes are dropped", { bytes });
     } finally {
+      await this.#keeper.close();
       await this.#log.abandon();
       await this.#folders.unlock();
     }
@@ -399,7 +443,7 @@ export class Storage {
 
   /** Runs `operation` after all operations queued before it. */
   #exclusive<T>(operation: () => Promise<T>): Promise<T> {
-    if (this.#isClosed) return Promise.reject(new StorageError("closed", "Storage is closed"));
+    if (this.#isClosed) return Promise.reject(closed());
     const { keyRing } = this.#folders;
     const running = this.#queue.then(operation);
     const result = keyRing === null ? running : running.finally(() => keyRing.recount());
@@ -410,11 +454,9 @@ export class Storage {
     return result;
   }
 
+  /** Epochs and other small files must not wait for a snapshot. */
   #saveEpoch(save: () => Promise<void>): Promise<void> {
-    if (this.#isClosed) return Promise.reject(new StorageError("closed", "Storage is closed"));
-    const result = this.#epochQueue.then(save);
-    this.#epochQueue = result.catch(() => undefined);
-    return result;
+    return this.#isClosed ? Promise.reject(closed()) : this.#keeper.texts.inTurn(save);
   }
 
   /** Completes the replacement of the history by a snapshot, if one was decided. */
@@ -430,7 +472,11 @@ export class Storage {
       await this.#snapshots.discard(zxid);
       throw new StorageError("cancelled", "Snapshot given up: its history is being replaced");
     }
-    await this.#snapshots.publish(zxid);
+    await this.#keeper.addSnapshot(zxid, () => this.#snapshots.publish(zxid));
     this.#hasSnapshot = true;
   }
+}
+
+function closed(): StorageError {
+  return new StorageError("closed", "Storage is closed");
 }

@@ -5,7 +5,7 @@
  */
 import { WireError, formatVolumeRecord, parseVolumeRecord } from "../wire/index.ts";
 import type { VolumeRecord } from "../wire/index.ts";
-import type { Folder } from "./folders/folder.ts";
+import type { Folder, TextWriter } from "./folders/folder.ts";
 import { StorageError } from "./storage-error.ts";
 
 export const VOLUME_NAME = "volume.json";
@@ -13,7 +13,7 @@ export const VOLUME_NAME = "volume.json";
 /** Larger than any record. */
 export const VOLUME_BYTES_MAX = 64 * 1024;
 
-export function saveVolumeRecord(folder: Folder, record: VolumeRecord): Promise<void> {
+export function saveVolumeRecord(folder: TextWriter, record: VolumeRecord): Promise<void> {
   return folder.replaceText(VOLUME_NAME, formatVolumeRecord(record));
 }
 
@@ -21,7 +21,9 @@ export function saveVolumeRecord(folder: Folder, record: VolumeRecord): Promise<
  * Returns the record in `folder`, or null when there is none.
  * @throws StorageError `corrupt-volume` when the record cannot be decoded.
  */
-export async function readVolumeRecord(folder: Folder): Promise<VolumeRecord | null> {
+export async function readVolumeRecord(
+  folder: Pick<Folder, "readText" | "fileOf">,
+): Promise<VolumeRecord | null> {
   const text = await folder.readText(VOLUME_NAME, VOLUME_BYTES_MAX);
   if (text === null) return null;
   try {

@@ -66,6 +66,10 @@ const ON_A_MEMBER: Record<string, readonly Case[]> = {
     ["degraded", { hasOtherData: true }],
     ["well", counted({ mismatches: 1 })],
   ],
+  EnsembleFilesDeleted: [
+    ["well", counted({ deletedFiles: 1 })],
+    ["degraded", { missingFiles: 1 }],
+  ],
   EnsembleHistoryDamaged: [
     ["well", { quarantines: 1 }],
     ["degraded", { quarantines: 1, ...counted({ repairs: 1 }) }],

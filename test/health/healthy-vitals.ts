@@ -7,6 +7,7 @@ export const DAY_MS = 24 * HOUR_MS;
 export const healthy = {
   atMs: 2 * DAY_MS,
   counts: {
+    deletedFiles: 0,
     ...{ newLeaders: 3, stalledSeconds: 0, snapshotFailures: 0, mismatches: 0, repairs: 0 },
     ...{ syncs: 1000, slowSyncs: 10, writes: 1000, slowWrites: 10 },
     ...{ expiredSessions: 20, refusedConnections: 0, tooLarge: 0 },

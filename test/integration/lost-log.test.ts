@@ -1,5 +1,13 @@
-/** A member whose `dataLogDir` is lost or not mounted must not help to lose acknowledged writes. */
-import { appendFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+/** A member whose logs are deleted, lost or not mounted must not help to lose acknowledged writes. */
+import {
+  appendFileSync,
+  existsSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  truncateSync,
+  writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
@@ -68,4 +76,36 @@ test("the file 'initialize' accepts the loss of all logs", async () => {
   for (const { dataFolder } of group.members) writeFileSync(join(dataFolder, "initialize"), "");
   await group.start("ensemble");
   expect(group.ids.map(losses)).toEqual([1, 1, 1]);
+});
+
+test("running members replace deleted and emptied files, and survive a kill", async () => {
+  const { group, logsOf, losses } = await start();
+  const writer = await group.client();
+  await writer.create("/before", "");
+  const homeOf = (id: number): string => join(group.member(id).dataFolder, "version-2");
+  const has = (folder: string, name: string): boolean =>
+    existsSync(folder) && readdirSync(folder).some((one) => one.startsWith(name));
+  const isNoted = (id: number): boolean => has(homeOf(id), "newestLog");
+  await eventually("the logs are noted", () => group.ids.every(isNoted));
+  const oldLogs = group.ids.map((id) => readdirSync(join(logsOf(id), "version-2")));
+  for (const id of [1, 2]) {
+    for (const folder of [homeOf(id), logsOf(id)]) rmSync(folder, { recursive: true });
+  }
+  const logs = join(logsOf(3), "version-2");
+  for (const name of readdirSync(logs)) truncateSync(join(logs, name));
+  await writer.create("/after", "");
+  const isReplaced = (): boolean => /take its place[^]*Snapshot written/u.test(group.logText(3));
+  const isBack = (id: number): boolean =>
+    has(homeOf(id), "snapshot.") &&
+    has(homeOf(id), "currentEpoch") &&
+    oldLogs[id - 1]!.every((name) => has(join(logsOf(id), "version-2"), name));
+  await eventually("all is back", () => isBack(1) && isBack(2) && isReplaced());
+  await group.kill();
+  await group.start("ensemble");
+  for (const id of group.ids) {
+    const client = await group.client(id);
+    expect(await client.exists("/before")).not.toBeNull();
+    expect(await client.exists("/after")).not.toBeNull();
+  }
+  expect(group.ids.map(losses)).toEqual([0, 0, 0]);
 });

@@ -139,4 +139,41 @@ const snapshotsFail: Alert = {
   pages: ["reference/files.md"],
 };
 
-export const diskAlerts = [diskFull, volumeFills, diskStalls, diskSlow, snapshotsFail];
+const filesDeleted: Alert = {
+  name: "EnsembleFilesDeleted",
+  source: "member",
+  severity: "warning",
+  expression:
+    "ensemble_missing_files{$scope} > 0 or " +
+    `increase(ensemble_deleted_files_total{$scope}[${LIMITS.deletedFileHours}h]) > 0`,
+  minutes: 0,
+  condition: "files that a member needs were deleted in the last hour, or are still missing",
+  summary: "Files that member $member of $ensemble needs were deleted",
+  meaning:
+    "The newest snapshot, a log after it, or a small file beside them was deleted, moved or " +
+    "replaced while the member ran. The member writes such files again. The alert ends an hour " +
+    "after that.",
+  impact:
+    "None once the files are back. Until then `ensemble status` calls the ensemble degraded, and " +
+    "a member that is killed lacks writes that it has acknowledged.",
+  diagnosis: [
+    { text: "See whether files are still missing. If so, do not stop the member.", ...status },
+    { text: "Read which files, and any error.", ...searchLog("next start|written again") },
+  ],
+  mitigation: [
+    { text: "A job or a person deletes files to make room: stop that." },
+    purge,
+    { text: "The volume is no longer mounted: mount it again. Nothing is written in its place." },
+    { text: "A snapshot must take a file's place: the member needs a quorum and space for that." },
+  ],
+  pages: ["operate/recovery.md", "reference/files.md"],
+};
+
+export const diskAlerts = [
+  diskFull,
+  volumeFills,
+  diskStalls,
+  diskSlow,
+  snapshotsFail,
+  filesDeleted,
+];

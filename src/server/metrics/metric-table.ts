@@ -274,6 +274,16 @@ const ownRows: readonly MetricRow[] = [
     "Damaged histories that were moved aside and are still on the disk",
     (at) => at.gauges.quarantineCount,
   ),
+  counter(
+    "ensemble_deleted_files_total",
+    "Files that the next start needs, and that were deleted or replaced",
+    (at) => at.gauges.deletedFiles,
+  ),
+  gauge(
+    "ensemble_missing_files",
+    "Such files that the server could not write again yet",
+    (at) => at.gauges.missingFiles,
+  ),
   {
     type: "gauge",
     name: "ensemble_encryption_files",

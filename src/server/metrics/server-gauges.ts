@@ -81,6 +81,9 @@ export interface ServerGauges {
   readonly isQuarantined: boolean;
   /** Damaged histories that were moved aside and are still on the disk. */
   readonly quarantineCount: number;
+  /** Files that the next start needs: those found deleted since the start, and those still gone. */
+  readonly deletedFiles: number;
+  readonly missingFiles: number;
   /** Logs and snapshots by the id of their key; empty without a key file. */
   readonly filesByKey: ReadonlyMap<string, number>;
   /** The codes of the findings in the safety report. */

@@ -28,7 +28,13 @@ interface Source {
 }
 
 /** The files that a server reads besides those of its history. */
-const SMALL_FILES = new Set(["acceptedEpoch", "activeConfig", "quarantined", "volume.json"]);
+const SMALL_FILES = new Set([
+  "acceptedEpoch",
+  "activeConfig",
+  "newestLog",
+  "quarantined",
+  "volume.json",
+]);
 
 export interface DecryptedFolder {
   readonly target: string;

@@ -17,6 +17,7 @@ import { CommitRecord } from "./commit-record.ts";
 import type { DigestHistory } from "./digest-history.ts";
 import { DiskQueue, type StateEnd } from "./disk-queue.ts";
 import type { DiskCondition } from "./disk-space.ts";
+import { FileChecks } from "./file-checks.ts";
 import type { ElectionNetwork } from "../peers/election-network.ts";
 import { LearnerPorts } from "../peers/learner-ports.ts";
 import { LogSync } from "./log-sync.ts";
@@ -41,6 +42,7 @@ export class Replica {
   readonly #options: ReplicaOptions;
   readonly #disk: DiskQueue;
   readonly #snapshots: SnapshotWriter;
+  readonly #fileChecks: FileChecks;
   readonly #listener: ReplicaListener;
   readonly #state: ReplicatedTree;
   readonly #replacement: StateReplacement;
@@ -82,6 +84,7 @@ export class Replica {
       },
       diskFailed: (error) => this.#fail(error),
     });
+    this.#fileChecks = this.#createFileChecks();
     this.#replacement = this.#createReplacement();
     this.#repair = new TreeRepair(options);
     this.#commits = new CommitRecord(this.peer, this.#disk, options.storage);
@@ -127,6 +130,7 @@ export class Replica {
   start(election: ElectionNetwork | undefined): void {
     this.#election = election;
     this.turns.start();
+    this.#fileChecks.start();
   }
 
   /** Schedules a turn after the current inputs; call it before the first of them. */
@@ -169,12 +173,14 @@ export class Replica {
   async stop(): Promise<void> {
     if (this.turns.isStopped) return;
     this.turns.stop();
+    this.#fileChecks.cancel();
     this.#election?.close();
     this.ports.close();
     this.links.closeAll();
     await this.#disk.drain();
     await this.#commits.save();
     await this.#snapshots.drain();
+    await this.#fileChecks.finish();
     await this.#options.storage.close();
   }
 
@@ -351,6 +357,17 @@ export class Replica {
     }
   }
 
+  #createFileChecks(): FileChecks {
+    const { storage, logger } = this.#options;
+    return new FileChecks({
+      storage,
+      logger,
+      snapshots: this.#snapshots,
+      decidedTree: () => (this.peer.isServing ? this.tree : undefined),
+      diskFailed: (error) => this.#fail(error),
+    });
+  }
+
   #createReplacement(): StateReplacement {
     const { storage, load } = this.#options;
     return new StateReplacement({
@@ -413,6 +430,7 @@ export class Replica {
 
   #fail(error: unknown): void {
     this.turns.stop();
+    this.#fileChecks.cancel();
     this.ports.close();
     this.links.closeAll();
     this.#election?.close();

@@ -26,6 +26,11 @@ export interface DataFolders {
   readonly logs: Folder;
   /** The keys of both folders; null without a key file. */
   readonly keyRing: KeyRing | null;
+  /**
+   * Creates and locks the folders again after something was deleted.
+   * @throws StorageError `missing-folder` if a volume is no longer mounted; `locked`.
+   */
+  reclaim(): Promise<void>;
   /** Releases the locks. */
   unlock(): Promise<void>;
 }
@@ -37,7 +42,7 @@ export async function openDataFolders(options: StorageOptions): Promise<DataFold
   const dataLogDir = path.resolve(options.dataLogDir);
   const locks: HeldLock[] = [];
   const unlock = async (): Promise<void> => {
-    for (const lock of locks) await lock.release();
+    for (const lock of locks.splice(0)) await lock.release();
   };
   try {
     const given = new Set([dataDir, dataLogDir]);
@@ -53,6 +58,7 @@ export async function openDataFolders(options: StorageOptions): Promise<DataFold
       locks.push(await files.lock(folder));
       await finish?.();
     }
+    if (given.size === 1) await (await settleLostLog(options))();
     const { keys = noKeys } = options;
     const keyRing = keys.keyFile === null ? null : new KeyRing(keys, options.logger);
     const folderIn = (parent: string): Folder =>
@@ -63,23 +69,58 @@ export async function openDataFolders(options: StorageOptions): Promise<DataFold
     await keyRing?.attach([snapshots, logs]);
     await checkFolders(snapshots, logs);
     await warnOfUnsynced(new Set([logs, snapshots]), options.logger);
-    return { snapshots, logs, keyRing, unlock };
+    const reclaim = reclaimer(new Set([snapshots, logs]), async () => {
+      await unlock();
+      for (const folder of given) locks.push(await files.lock(folder));
+    });
+    return { snapshots, logs, keyRing, reclaim, unlock };
   } catch (error) {
     await unlock();
     throw error;
   }
 }
 
+function reclaimer(folders: ReadonlySet<Folder>, lockAgain: () => Promise<void>) {
+  const devices = new Map([...folders].map((folder) => [folder, deviceBelow(folder)]));
+  const reclaim = async (): Promise<void> => {
+    for (const [folder, device] of devices) {
+      if (deviceBelow(folder) === device) continue;
+      const message = `Cannot write to '${folder.path}': its volume is no longer mounted there`;
+      throw new StorageError("missing-folder", message, { file: folder.path });
+    }
+    for (const folder of folders) await folder.create();
+    await lockAgain();
+  };
+  let running: Promise<void> | undefined;
+  return (): Promise<void> =>
+    (running ??= reclaim().finally(() => {
+      running = undefined;
+    }));
+}
+
+/** Returns the device that has the folder, or would get it. */
+function deviceBelow({ files, path: folder }: Folder): number | undefined {
+  try {
+    const parent = path.dirname(folder);
+    const device = files.deviceOf?.(folder);
+    return device ?? (parent === folder ? undefined : deviceBelow(new Folder(files, parent)));
+  } catch (error) {
+    throw StorageError.from(error, "examine", folder);
+  }
+}
+
 async function checkFolders(snapshots: Folder, logs: Folder): Promise<void> {
-  const snapNames = await snapshots.names();
   if (snapshots !== logs) {
+    const snapNames = await snapshots.names();
     const logNames = await logs.names();
     refuseMisplaced(snapshots, "logs", parseLogNames(snapNames).length);
     refuseMisplaced(logs, "snapshots", parseSnapshotNames(logNames).length);
   }
-  const leftovers = snapNames.filter(isLeftover);
-  for (const name of leftovers) await snapshots.remove(name);
-  if (leftovers.length > 0) await snapshots.sync();
+  for (const folder of new Set([snapshots, logs])) {
+    const leftovers = (await folder.names()).filter(isLeftover);
+    for (const name of leftovers) await folder.remove(name);
+    if (leftovers.length > 0) await folder.sync();
+  }
 }
 
 /** Logs a warning for the first folder that cannot be synced. */

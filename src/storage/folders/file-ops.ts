@@ -31,6 +31,8 @@ export interface FileOps {
   list(folder: string): Promise<string[]>;
   /** Whether a file or folder with this path exists. */
   exists(file: string): Promise<boolean>;
+  /** Tells the volumes of paths apart, if there are several. Undefined for a missing path. */
+  deviceOf?(file: string): number | undefined;
   rename(from: string, to: string): Promise<void>;
   remove(file: string): Promise<void>;
   /** Creates one folder in an existing one. Fails with `EEXIST` when it exists. */

@@ -11,6 +11,8 @@ import { noKeys, type DiskKeys } from "../encryption/disk-keys.ts";
 import { StorageError, isOutOfSpace } from "../storage-error.ts";
 import type { FileOps, OpenMode, OpenedFile } from "./file-ops.ts";
 
+export type TextWriter = Pick<Folder, "replaceText">;
+
 /** One folder of some file system. */
 export class Folder {
   readonly files: FileOps;
@@ -69,6 +71,8 @@ export class Folder {
       return true;
     } catch (error) {
       if (cannotSyncFolder(error)) return false;
+      // A folder that was deleted has not lost any data in a sync.
+      if (errnoOf(error) === "ENOENT") throw StorageError.from(error, "sync", this.path);
       throw StorageError.ofSync(error, this.path);
     }
   }

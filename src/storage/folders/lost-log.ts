@@ -1,25 +1,55 @@
 /**
- * Notices that a `dataLogDir` was lost or is not mounted. The snapshots beside it still look like a
- * whole history, but lack what the server has acknowledged since. Every server creates `version-2`
- * in both folders before its first snapshot, so the lack of that folder is the sign.
+ * Notices at a start that logs were deleted, or that a `dataLogDir` was lost or is not mounted. The
+ * snapshots still look like a whole history, but lack what the server has acknowledged since. There
+ * are two signs. A running server notes its newest log beside the snapshots, which is proof. And
+ * every server, also an Apache one, creates `version-2` in both folders before its first snapshot.
  *
  * The folder that takes the lost one's place gets an identity, which the `dataDir` has too. So the
  * former folder counts as a loss as well if it comes back, because it lacks the writes in between.
  */
 import { randomUUID } from "node:crypto";
 import path from "node:path";
-import { plainVolume, zxidEpoch } from "../../wire/index.ts";
+import { formatHex, plainVolume, zxidEpoch } from "../../wire/index.ts";
 import { readEpochs } from "../epoch-files.ts";
+import { MARK_NAME } from "../recovery/quarantine.ts";
+import { StorageError } from "../storage-error.ts";
 import type { StorageOptions } from "../storage-options.ts";
 import { readVolumeRecord, saveVolumeRecord } from "../volume-file.ts";
-import { VERSION_FOLDER, parseLogNames, parseSnapshotNames } from "./file-names.ts";
+import { VERSION_FOLDER, logFileName, parseLogNames, parseSnapshotNames } from "./file-names.ts";
 import { Folder } from "./folder.ts";
 import { nodeFiles } from "./node-files.ts";
+import { refuseStrayFiles } from "./stray-files.ts";
 
 type Folders = Pick<StorageOptions, "dataDir" | "dataLogDir" | "files">;
 
-const ID_NAME = "logFolderId";
+export const LOG_FOLDER_ID_NAME = "logFolderId";
 const ID_BYTES_MAX = 64;
+
+export const NEWEST_LOG_NAME = "newestLog";
+const NOTE_BYTES_MAX = 128;
+const notePattern = /^\{"version":1,"first":"(0x[0-9a-f]+)","last":"(0x[0-9a-f]+)"\}\n$/u;
+
+/** Returns the note that the log which begins with `first` has transactions up to `last`. */
+export function formatNewestLog(first: bigint, last: bigint): string {
+  return `${JSON.stringify({ version: 1, first: formatHex(first), last: formatHex(last) })}\n`;
+}
+
+/** Returns the noted log if it is gone, and no later file has taken its place. */
+async function findDeletedLog(options: Folders): Promise<string | null> {
+  const { snapshots, logs } = foldersOf(options);
+  const note = notePattern.exec((await snapshots.readText(NEWEST_LOG_NAME, NOTE_BYTES_MAX)) ?? "");
+  if (note === null) return null;
+  const [first, last] = [BigInt(note[1]!), BigInt(note[2]!)];
+  const names = await snapshots.names();
+  if (await logs.files.exists(logs.path)) names.push(...(await logs.names()));
+  const isThere =
+    parseLogNames(names).some(({ zxid }) => zxid >= first) ||
+    parseSnapshotNames(names).some(({ zxid }) => zxid >= last);
+  if (isThere) return null;
+  // A log that was only renamed or packed has an error that names it.
+  await refuseStrayFiles([snapshots, logs], first - 1n);
+  return logs.fileOf(logFileName(first));
+}
 
 /** A restore skips at least so many epochs. */
 const RESTORED_EPOCH_MIN = 1000;
@@ -34,9 +64,9 @@ export async function hasLostLog(options: Folders): Promise<boolean> {
   // Logs in the wrong folder are not lost, and have their own error.
   if (found.length === 0 || parseLogNames(names).length > 0) return false;
   if (await files.exists(logs.path)) {
-    if (!names.includes(ID_NAME)) return false;
-    const id = await snapshots.readText(ID_NAME, ID_BYTES_MAX);
-    return id !== (await logs.readText(ID_NAME, ID_BYTES_MAX));
+    if (!names.includes(LOG_FOLDER_ID_NAME)) return false;
+    const id = await snapshots.readText(LOG_FOLDER_ID_NAME, ID_BYTES_MAX);
+    return id !== (await logs.readText(LOG_FOLDER_ID_NAME, ID_BYTES_MAX));
   }
   return found.length > 1 || !(await isJustRestored(snapshots, found[0]!.zxid));
 }
@@ -44,6 +74,7 @@ export async function hasLostLog(options: Folders): Promise<boolean> {
 /**
  * Marks the disk of a member as incomplete if its log is lost. The `dataDir` must be locked, and
  * the log's folder not created yet. Returns what remains to do once that is created and locked.
+ * @throws StorageError `missing-log` for the only voter.
  */
 export async function settleLostLog(options: StorageOptions): Promise<() => Promise<void>> {
   const { snapshots, logs } = foldersOf(options);
@@ -56,22 +87,49 @@ export async function settleLostLog(options: StorageOptions): Promise<() => Prom
     const volume = (await readVolumeRecord(snapshots)) ?? plainVolume;
     await saveVolumeRecord(snapshots, { ...volume, isIncomplete });
   };
+  // The log of a history that was set aside is not lost.
+  if (
+    names.includes(NEWEST_LOG_NAME) &&
+    (options.lostLog === "accept" || names.includes(MARK_NAME))
+  ) {
+    await snapshots.removeInOrder([NEWEST_LOG_NAME]);
+  }
   if (options.lostLog === "accept") {
-    if (!names.includes(ID_NAME)) return nothing;
+    if (!names.includes(LOG_FOLDER_ID_NAME)) return nothing;
     await mark(false);
-    await snapshots.removeInOrder([ID_NAME]);
+    await snapshots.removeInOrder([LOG_FOLDER_ID_NAME]);
     return nothing;
   }
+  const deleted = await findDeletedLog(options);
   // Without an epoch, the snapshot was put there by hand, and no member has run on it.
-  if (!names.includes("currentEpoch") || !(await hasLostLog(options))) return nothing;
+  const isLost =
+    deleted !== null || (names.includes("currentEpoch") && (await hasLostLog(options)));
+  if (!isLost) return nothing;
+  if (options.lostLog === "refuse") {
+    if (deleted !== null) throw missingLog(deleted, options.dataDir);
+    options.logger.warn("The transaction log is lost or not mounted: writes may be missing", {
+      folder: logs.path,
+    });
+    return nothing;
+  }
   options.logger.error("The transaction log is lost or not mounted: no vote until it is replaced", {
     folder: logs.path,
+    file: deleted ?? undefined,
     advice: "If most members have lost it, see 'ensemble docs operate/recovery#a-lost-datalogdir'",
   });
   const id = randomUUID();
   await mark(true);
-  await snapshots.replaceText(ID_NAME, id);
-  return () => logs.replaceText(ID_NAME, id);
+  await snapshots.replaceText(LOG_FOLDER_ID_NAME, id);
+  if (deleted !== null) await snapshots.removeInOrder([NEWEST_LOG_NAME]);
+  return () => logs.replaceText(LOG_FOLDER_ID_NAME, id);
+}
+
+function missingLog(file: string, dataDir: string): StorageError {
+  const message =
+    `Cannot start: the transaction log '${file}' is gone, and no other server has its writes. ` +
+    "Put it back, mount its volume, or restore a backup. To go on without these writes, create " +
+    `the file '${path.resolve(dataDir, "initialize")}'`;
+  return new StorageError("missing-log", message, { file });
 }
 
 /** A restore writes one snapshot in an epoch of its own, and no leader has named that history. */

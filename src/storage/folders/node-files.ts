@@ -16,8 +16,8 @@ const WRITES_CAN_SYNC = process.platform === "linux";
 const flagsOf: Record<OpenMode, number> = {
   read: O_RDONLY,
   update: O_RDWR,
-  create: O_WRONLY | O_CREAT | O_EXCL,
-  "create-synced": O_WRONLY | O_CREAT | O_EXCL | (WRITES_CAN_SYNC ? O_DSYNC : 0),
+  create: O_RDWR | O_CREAT | O_EXCL,
+  "create-synced": O_RDWR | O_CREAT | O_EXCL | (WRITES_CAN_SYNC ? O_DSYNC : 0),
   "create-private": O_WRONLY | O_CREAT | O_EXCL,
   replace: O_WRONLY | O_CREAT | O_TRUNC,
 };
@@ -35,6 +35,7 @@ export const nodeFiles: FileOps = {
   async exists(file) {
     return fs.existsSync(file);
   },
+  deviceOf: (file) => fs.statSync(file, { throwIfNoEntry: false })?.dev,
   rename: (from, to) => callVoid((done) => fs.rename(from, to, done)),
   remove: (file) => callVoid((done) => fs.unlink(file, done)),
   createFolder: (folder) => callVoid((done) => fs.mkdir(folder, done)),

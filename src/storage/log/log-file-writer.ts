@@ -7,6 +7,7 @@
 import { logFileName } from "../folders/file-names.ts";
 import type { OpenedFile } from "../folders/file-ops.ts";
 import { writeFully, type Folder } from "../folders/folder.ts";
+import { END_BYTES, type FileEnd, type HeldFile } from "../keeping/kept-file.ts";
 import { StorageError, isOutOfSpace } from "../storage-error.ts";
 import { paddedSize } from "./log-format.ts";
 
@@ -27,6 +28,11 @@ export class LogFileWriter {
   #position = 0;
   /** Size including padding. */
   #fileBytes = 0;
+  /** Begins with the last `#endBytes` bytes that were written. */
+  readonly #end = Buffer.alloc(END_BYTES);
+  #endBytes = 0;
+  /** The file is closed when the writer and all borrowers are done. */
+  #users = 1;
 
   private constructor(file: string, opened: OpenedFile, options: LogFileOptions) {
     this.file = file;
@@ -71,6 +77,16 @@ export class LogFileWriter {
     return this.#position;
   }
 
+  /** Returns the file for reading, also after `finish` and after it has lost its name. */
+  lend(): HeldFile {
+    this.#users += 1;
+    return { read: (target, at) => this.#opened.read(target, at), close: () => this.abandon() };
+  }
+
+  end(): FileEnd {
+    return { offset: this.#position, bytes: Buffer.from(this.#end.subarray(0, this.#endBytes)) };
+  }
+
   /**
    * Writes `bytes` after those written before. They are durable when the promise resolves, unless
    * `forceSync` is off. After a failure the caller may write the same bytes again, over whatever
@@ -94,14 +110,19 @@ export class LogFileWriter {
       throw StorageError.ofSync(error, this.file);
     }
     if (this.#options.forceSync && !this.#opened.isSyncedByWrite) await this.#syncData();
-    this.#position = end;
+    this.#advance(bytes);
+  }
+
+  #advance(bytes: Buffer): void {
+    this.#position += bytes.length;
+    this.#endBytes = bytes.copy(this.#end, 0, Math.max(0, bytes.length - END_BYTES));
   }
 
   /** Cuts off the padding and closes the file. @throws StorageError */
   async finish(): Promise<void> {
     try {
       await this.#opened.truncate(this.#position);
-      await this.#opened.close();
+      await this.abandon();
     } catch (error) {
       throw StorageError.from(error, "close", this.file);
     }
@@ -109,12 +130,14 @@ export class LogFileWriter {
 
   /** Closes the file as it is. */
   async abandon(): Promise<void> {
-    await this.#opened.close();
+    this.#users -= 1;
+    if (this.#users === 0) await this.#opened.close();
   }
 
   async #begin(header: Buffer): Promise<void> {
     const { preAllocBytes, forceSync, folder } = this.#options;
-    this.#position = await writeFully(this.#opened, header, 0);
+    await writeFully(this.#opened, header, 0);
+    this.#advance(header);
     this.#fileBytes = paddedSize(header.length, header.length, preAllocBytes);
     await this.#opened.truncate(this.#fileBytes);
     if (!forceSync) return;

@@ -22,6 +22,7 @@ import {
 } from "../../wire/index.ts";
 import { beginLog } from "../encryption/log-cipher.ts";
 import type { Folder } from "../folders/folder.ts";
+import { isMissing } from "../keeping/kept-file.ts";
 import { StorageError, isOutOfSpace } from "../storage-error.ts";
 import { UNSYNCED_BYTES_MAX } from "./log-damage-format.ts";
 import { LogFileWriter } from "./log-file-writer.ts";
@@ -41,7 +42,9 @@ export interface TxnLogOptions {
   /** Milliseconds after which a sync is logged as slow. */
   readonly syncWarningMs: number;
   /** Called when a new file is in the folder. */
-  readonly created: () => void;
+  readonly created: (zxid: bigint, writer: LogFileWriter) => void;
+  /** Creates the folder again after somebody has deleted it. */
+  readonly reclaim: () => Promise<void>;
 }
 
 /** Counters since the start, for metrics. */
@@ -219,6 +222,13 @@ export class TxnLog {
     await this.#closeCurrent();
   }
 
+  /** Like `finishFile`, but may overlap with `append`. The next write may then close the file. */
+  async seal(): Promise<void> {
+    this.roll();
+    await this.sync();
+    if (this.#startsNewFile && this.pendingBytes === 0) await this.#closeCurrent();
+  }
+
   /** Closes the newest file as it is, after a failure. */
   async abandon(): Promise<void> {
     const current = this.#current;
@@ -277,9 +287,13 @@ export class TxnLog {
   }
 
   async #createFile({ zxid, header }: FileStart): Promise<LogFileWriter> {
-    const created = await LogFileWriter.create(zxid, header, this.#options);
+    const create = (): Promise<LogFileWriter> => LogFileWriter.create(zxid, header, this.#options);
+    const created = await create().catch((error: unknown) => {
+      if (!isMissing(error)) throw error;
+      return this.#options.reclaim().then(create);
+    });
     this.#options.logger.debug("Transaction log file created", { file: created.file });
-    this.#options.created();
+    this.#options.created(zxid, created);
     return created;
   }
 

@@ -20,7 +20,7 @@ import type { Folder } from "../folders/folder.ts";
 import { StorageError } from "../storage-error.ts";
 import { isQuarantineName, moveAside, type FolderPair } from "./set-aside.ts";
 
-const MARK_NAME = "quarantined";
+export const MARK_NAME = "quarantined";
 const DAMAGED = "quarantine-";
 const GIVEN_UP = "given-up-";
 

@@ -97,6 +97,17 @@ describeWithPrometheus("Alerts of three servers", () => {
     await recording.replay();
   });
 
+  test("report files that are deleted under a member", async () => {
+    const servers = await WatchedServers.start(3);
+    const recording = await Recording.start(servers.addresses);
+    await recording.hold(1);
+    rmSync(path.join(servers.ensemble.member(1).dataFolder, "version-2", "acceptedEpoch"));
+    await servers.until(1, "ensemble_deleted_files_total", (count) => count > 0);
+    await recording.hold(1);
+    recording.expectFiring(["EnsembleFilesDeleted", 1]);
+    await recording.replay();
+  });
+
   test("report a damaged log until its folder is removed", async () => {
     const servers = await WatchedServers.start(3);
     const recording = await Recording.start(servers.addresses);

@@ -52,6 +52,8 @@ function reading(gauges: Partial<Reading["gauges"]> = {}): Reading {
       filesByKey: new Map(),
       safetyCodes: [],
       quarantineCount: 0,
+      deletedFiles: 0,
+      missingFiles: 0,
       ...gauges,
     },
   };

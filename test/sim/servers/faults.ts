@@ -5,6 +5,7 @@
  */
 import { randomInt } from "../../../src/base/index.ts";
 import type { SimFile } from "../machine/sim-file.ts";
+import { dataFolder } from "./config-files.ts";
 import type { FaultOptions } from "./options.ts";
 import type { Server, World } from "./world.ts";
 
@@ -51,6 +52,7 @@ export class Faults {
     this.#every(options.wipeEveryMs, () => this.#wipe());
     this.#every(options.rotEveryMs, () => this.#rot());
     this.#every(options.skewEveryMs ?? 0, () => this.#skew());
+    this.#every(options.deleteEveryMs ?? 0, () => this.#deleteFiles());
     if (options.blackoutInChangeMs !== undefined) this.#awaitChange(options.blackoutInChangeMs);
     const { diskFaultInLag, leavesLeaderAlone = false } = options;
     if (diskFaultInLag !== undefined) this.#afterDecisions(() => this.#spoilInLag(diskFaultInLag));
@@ -252,6 +254,18 @@ export class Faults {
       this.#later(this.#options.downMaxMs, () => victim.start());
     }
     this.#spoilt = { server: victim, file: victim.rot("any") };
+  }
+
+  #deleteFiles(): void {
+    const { random, servers } = this.#world;
+    const names = ["", "/log.", "/snapshot.", "/acceptedEpoch", "/currentEpoch", "/volume.json"];
+    const prefix = `${dataFolder}version-2${names[randomInt(random, 0, names.length)]}`;
+    const stops = random.next() < 0.5;
+    for (const server of servers.filter(({ isServing }) => isServing)) {
+      this.#world.note(server.sid, `loses ${prefix}*`);
+      server.disk.wipe(prefix);
+      if (stops) server.stop();
+    }
   }
 
   #skew(): void {

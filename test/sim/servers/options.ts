@@ -68,6 +68,8 @@ export interface FaultOptions {
    * lags start again. The only server with all writes stays down until the faults end.
    */
   readonly diskFaultInLag?: "wipe" | "rot";
+  /** Files are deleted under all serving servers, which may then be stopped. @default 0 */
+  readonly deleteEveryMs?: number;
   /** If true, the first leader loses all other servers until the faults end. @default false */
   readonly leavesLeaderAlone?: boolean;
 }

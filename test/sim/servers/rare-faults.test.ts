@@ -1,9 +1,10 @@
 /** Simulates whole servers under faults that ordinary seeds seldom draw. */
 import { expect, test } from "vitest";
-import { expiringOwners, halfKnownChanges } from "./mutations/circumstances.ts";
+import { deletedFiles, expiringOwners, halfKnownChanges } from "./mutations/circumstances.ts";
 import { runSeeds } from "./run-seeds.ts";
 
 const EXPIRY_SEEDS = 20;
+const DELETION_SEEDS = 20;
 const BLACKOUT_SEEDS = 150;
 
 test("no watch is lost when connections break while sessions with ephemeral nodes expire", async () => {
@@ -20,6 +21,15 @@ test("a leader is found after a blackout in the middle of a change of the voters
   const seeds = Array.from({ length: BLACKOUT_SEEDS }, (_, index) => index + 1);
   const results = await Promise.all(
     [3, 4].map((voters) => runSeeds({ seeds, override: { ...halfKnownChanges, voters } })),
+  );
+  expect(results.flat().flatMap(({ failure }) => failure?.message ?? [])).toEqual([]);
+  expect(results.flat().filter(({ epochs }) => epochs > 1).length).toBeGreaterThan(seeds.length);
+});
+
+test("no write is lost when files are deleted under running servers", async () => {
+  const seeds = Array.from({ length: DELETION_SEEDS }, (_, index) => index + 1);
+  const results = await Promise.all(
+    [1, 3].map((voters) => runSeeds({ seeds, override: { ...deletedFiles, voters } })),
   );
   expect(results.flat().flatMap(({ failure }) => failure?.message ?? [])).toEqual([]);
   expect(results.flat().filter(({ epochs }) => epochs > 1).length).toBeGreaterThan(seeds.length);

@@ -56,6 +56,12 @@ export const powerCuts: Partial<SimOptions> = {
   },
 };
 
+/** Files are deleted under running servers, often just before they stop. */
+export const deletedFiles: Partial<SimOptions> = {
+  ...busy,
+  faults: { ...noFaults, deleteEveryMs: 1_200 },
+};
+
 /** Leaders are cut off from the other servers, but not from their clients. */
 export const cutOffLeaders: Partial<SimOptions> = {
   ...busy,

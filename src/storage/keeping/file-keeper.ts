@@ -1,0 +1,280 @@
+/**
+ * Keeps the files in place that a running server needs for its next start: the newest snapshot, the
+ * logs after it, and the small files. One that was deleted, moved or replaced is written again as it
+ * was. That works in any role, and keeps undecided transactions out of snapshots. Only if its bytes
+ * are gone too, a new snapshot must take its place. Older files are free to be purged.
+ */
+import type { Logger } from "../../base/index.ts";
+import type { DataFolders } from "../folders/data-folders.ts";
+import { logFileName, parseSnapshotNames, snapshotFileName } from "../folders/file-names.ts";
+import { NEWEST_LOG_NAME, formatNewestLog } from "../folders/lost-log.ts";
+import type { LogFileWriter } from "../log/log-file-writer.ts";
+import { listLogs } from "../log/log-folder.ts";
+import { MARK_NAME } from "../recovery/quarantine.ts";
+import { StorageError, isOutOfSpace } from "../storage-error.ts";
+import type { StorageOptions } from "../storage-options.ts";
+import { KeptFile, unlessMissing } from "./kept-file.ts";
+import { KeptTexts } from "./kept-texts.ts";
+
+/** Further files are only watched, so that they cannot use up the file descriptors. */
+const HELD_MAX = 64;
+
+export interface FileCheck {
+  /** Whether all files are looked at, even if the snapshot and the newest log are in place. */
+  readonly isThorough: boolean;
+  /** Whether the caller can write a snapshot. A full disk then gets the space of deleted files. */
+  readonly canSnapshot: boolean;
+}
+
+/** What the keeper needs of the log. */
+interface KeptLog {
+  lastZxid(): bigint;
+  /** Resolves when the present file has stopped growing. */
+  seal(): Promise<void>;
+  /** Tells that transactions up to this one are no longer in the logs. */
+  lost(upTo: bigint): void;
+}
+
+export class FileKeeper {
+  readonly texts: KeptTexts;
+  /** The number of files that were found missing since the start. */
+  deletedCount = 0;
+  readonly #folders: DataFolders;
+  readonly #log: KeptLog;
+  readonly #logger: Logger;
+  readonly #isOn: boolean;
+  readonly #isDurable: boolean;
+  #snapshot: KeptFile | null = null;
+  /** Oldest first. */
+  #logs: { readonly kept: KeptFile; readonly zxid: bigint; hasRecords(): boolean }[] = [];
+  #notedLog = "";
+  #missing = new Set<string>();
+  #queue: Promise<unknown> = Promise.resolve();
+
+  constructor(folders: DataFolders, log: KeptLog, options: StorageOptions) {
+    this.texts = new KeptTexts(folders);
+    this.#folders = folders;
+    this.#log = log;
+    this.#logger = options.logger;
+    this.#isOn = options.keepsFiles === true;
+    this.#isDurable = options.forceSync;
+  }
+
+  /** The number of files that the next start would lack, as of the last check. */
+  get missingCount(): number {
+    return this.#missing.size;
+  }
+
+  /** The zxid that a snapshot must reach to replace the files that are lost; null if none is. */
+  get lostUpTo(): bigint | null {
+    return this.#all().findLast(({ isLost }) => isLost)?.upTo ?? null;
+  }
+
+  /** Looks for missing files, and writes them again. @throws StorageError */
+  check(how: FileCheck): Promise<void> {
+    return this.#inTurn(async () => {
+      const telling = [this.#snapshot, this.#logs.at(-1)?.kept].flatMap((one) => one ?? []);
+      const isAmiss = this.#missing.size > 0 || (await findMissing(telling)).length > 0;
+      if (how.isThorough || isAmiss) await this.#mend(how.canSnapshot);
+      await this.#noteNewestLog(false);
+    });
+  }
+
+  /** Puts all files in place before the history is read or changed, as far as that can be done. */
+  prepare(canSnapshot = false): Promise<void> {
+    return this.#inTurn(() => this.#mend(canSnapshot));
+  }
+
+  /** Lets go of the history, which is about to be cut, replaced or moved. */
+  letGo(): Promise<void> {
+    const { snapshots } = this.#folders;
+    return this.#queued(async () => {
+      await this.#releaseAll();
+      this.#notedLog = "";
+      await this.texts.inTurn(async () => {
+        this.texts.forget(NEWEST_LOG_NAME);
+        if (!(await snapshots.files.exists(snapshots.fileOf(NEWEST_LOG_NAME)))) return;
+        await snapshots.removeInOrder([NEWEST_LOG_NAME]);
+      });
+    });
+  }
+
+  /** Runs an operation that changes the current epoch or the quarantine's mark by itself. */
+  changeTexts<T>(operation: () => Promise<T>): Promise<T> {
+    return this.texts.inTurn(async () => {
+      this.texts.forget("currentEpoch", MARK_NAME);
+      const result = await operation();
+      if (this.#isOn) await this.texts.takeStock();
+      return result;
+    });
+  }
+
+  /** Keeps the files of a history that was just read or installed. */
+  takeStock(snapshotZxid: bigint, lastZxid: bigint): Promise<void> {
+    return this.#inTurn(async () => {
+      await this.#releaseAll();
+      const { logs } = this.#folders;
+      const named = await unlessMissing(listLogs(logs), []);
+      this.#logs = named.map(({ name, zxid }, index) => {
+        const upTo = (named[index + 1]?.zxid ?? lastZxid + 1n) - 1n;
+        return { kept: new KeptFile(logs, name, upTo), zxid, hasRecords: () => true };
+      });
+      if (snapshotZxid >= 0n) await this.#keepSnapshot(snapshotZxid);
+      for (const { kept } of this.#logs.slice(-HELD_MAX)) await kept.hold();
+    });
+  }
+
+  /** No check runs during `publish`, because the new snapshot may take the name of the kept one. */
+  addSnapshot(zxid: bigint, publish: () => Promise<void>): Promise<void> {
+    return this.#queued(async () => {
+      await publish();
+      if (this.#isOn) await this.#keepSnapshot(zxid);
+    });
+  }
+
+  /** Does no I/O that the log would wait for. */
+  logCreated(zxid: bigint, writer: LogFileWriter): void {
+    if (!this.#isOn) return;
+    const previous = this.#logs.at(-1)?.kept;
+    if (previous !== undefined) previous.upTo ??= zxid - 1n;
+    const kept = new KeptFile(this.#folders.logs, logFileName(zxid), null, writer);
+    const headerBytes = writer.endOffset;
+    this.#logs.push({ kept, zxid, hasRecords: () => writer.endOffset > headerBytes });
+    const surplus = this.#logs.at(-1 - HELD_MAX)?.kept;
+    if (surplus !== undefined) void this.#queued(() => surplus.release());
+  }
+
+  /** Checks for the last time, after the log's last write. Never rejects. */
+  close(): Promise<void> {
+    return this.#inTurn(async () => {
+      try {
+        await this.#mend(false);
+        await this.#noteNewestLog(true);
+      } catch (error) {
+        this.#logger.error("The files for the next start cannot be kept", { error });
+      }
+      const files = [...this.#missing].join(", ");
+      if (files !== "") this.#logger.error("Stopping without files that a start needs", { files });
+      await this.#releaseAll();
+    });
+  }
+
+  async #mend(canSnapshot: boolean): Promise<void> {
+    await this.#dropNeedlessLogs();
+    // The newest log comes back first: a start after a crash then sees that the rest is missing.
+    const gone = (await findMissing(this.#all().filter(({ isLost }) => !isLost))).reverse();
+    await this.texts.inTurn(async () => {
+      const texts = await this.texts.findMissing();
+      this.#report([...texts, ...gone.map(({ file }) => file)]);
+      if (texts.length + gone.length === 0) return;
+      await this.#folders.reclaim();
+      await this.texts.putBack(texts);
+      for (const file of texts) this.#missing.delete(file);
+    });
+    for (const kept of gone) await this.#putBack(kept, canSnapshot);
+    if (gone.length > 0) await this.#folders.keyRing?.recount();
+  }
+
+  #report(files: readonly string[]): void {
+    const fresh = files.filter((file) => !this.#missing.has(file));
+    const lost = this.#all().filter(({ isLost }) => isLost);
+    this.#missing = new Set([...files, ...lost.map(({ file }) => file)]);
+    if (fresh.length === 0) return;
+    this.deletedCount += fresh.length;
+    this.#logger.warn("Files that the next start needs were deleted or replaced", {
+      files: fresh.join(", "),
+      advice: "The server writes them again. See 'ensemble runbook EnsembleFilesDeleted'",
+    });
+  }
+
+  async #putBack(kept: KeptFile, canSnapshot: boolean): Promise<void> {
+    if (kept.upTo === null) {
+      const upTo = this.#log.lastZxid();
+      await this.#log.seal();
+      kept.upTo ??= upTo;
+    }
+    const isBack = await kept.putBack().catch((error: unknown) => {
+      if (canSnapshot && isOutOfSpace(error)) return false;
+      throw StorageError.from(error, "copy back", kept.file);
+    });
+    if (isBack) {
+      this.#missing.delete(kept.file);
+      return;
+    }
+    kept.isLost = true;
+    this.#log.lost(kept.upTo);
+    await kept.release();
+    this.#logger.error("A file cannot be written again: a snapshot must take its place", {
+      file: kept.file,
+    });
+  }
+
+  async #keepSnapshot(zxid: bigint): Promise<void> {
+    const { snapshots } = this.#folders;
+    const named = parseSnapshotNames(await unlessMissing(snapshots.names(), []));
+    const name = named.findLast((one) => one.zxid === zxid)?.name ?? snapshotFileName(zxid, null);
+    const snapshot = new KeptFile(snapshots, name, zxid);
+    await snapshot.hold();
+    const former = this.#snapshot;
+    this.#snapshot = snapshot;
+    if (former !== null) await this.#drop(former);
+    await this.#dropNeedlessLogs();
+  }
+
+  async #dropNeedlessLogs(): Promise<void> {
+    const zxid = this.#snapshot?.upTo ?? -1n;
+    const needless = this.#logs.filter(({ kept }) => kept.upTo !== null && kept.upTo <= zxid);
+    this.#logs = this.#logs.filter((log) => !needless.includes(log));
+    for (const { kept } of needless) await this.#drop(kept);
+  }
+
+  #drop(kept: KeptFile): Promise<void> {
+    this.#missing.delete(kept.file);
+    return kept.release();
+  }
+
+  /** Lets the next start notice logs that are deleted while no server runs. */
+  async #noteNewestLog(isLast: boolean): Promise<void> {
+    const newest = this.#logs.findLast((one) => one.hasRecords());
+    // Without syncs, a loss of power may take a log away, and its user has agreed to that.
+    if (newest === undefined || !this.#isDurable) return;
+    if (newest.kept.name === this.#notedLog && !isLast) return;
+    const text = formatNewestLog(newest.zxid, this.#log.lastZxid());
+    try {
+      await this.texts.inTurn(() => this.texts.replaceText(NEWEST_LOG_NAME, text));
+      this.#notedLog = newest.kept.name;
+    } catch (error) {
+      // The former note stays true, and the next check tries again.
+      if (!isOutOfSpace(error)) throw error;
+    }
+  }
+
+  #all(): KeptFile[] {
+    const logs = this.#logs.map(({ kept }) => kept);
+    return this.#snapshot === null ? logs : [this.#snapshot, ...logs];
+  }
+
+  async #releaseAll(): Promise<void> {
+    const all = this.#all();
+    this.#snapshot = null;
+    this.#logs = [];
+    this.#missing.clear();
+    for (const kept of all) await kept.release();
+  }
+
+  #inTurn(operation: () => Promise<void>): Promise<void> {
+    return this.#isOn ? this.#queued(operation) : Promise.resolve();
+  }
+
+  #queued(operation: () => Promise<void>): Promise<void> {
+    const result = this.#queue.then(operation);
+    this.#queue = result.catch(() => undefined);
+    return result;
+  }
+}
+
+async function findMissing(files: readonly KeptFile[]): Promise<KeptFile[]> {
+  const missing: KeptFile[] = [];
+  for (const kept of files) if (!(await kept.isInPlace())) missing.push(kept);
+  return missing;
+}
