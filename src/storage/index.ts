@@ -32,7 +32,6 @@ export {
 export { LogHistory } from "./log/log-history.ts";
 export { inspectLogFile, repairLogFile } from "./log/log-inspection.ts";
 export type { InspectedRecord, LogInspection } from "./log/log-inspection.ts";
-export { giveUpHistory } from "./recovery/give-up.ts";
 export { isDamage } from "./recovery/quarantine.ts";
 export type { RecoveryTarget } from "./recovery/recovery.ts";
 export {

@@ -3,7 +3,7 @@ import { readFileSync, readdirSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { describe, expect, test } from "vitest";
 import { nullLogger, seededRandom } from "../../src/base/index.ts";
-import { Storage, giveUpHistory, isDamage, type StorageError } from "../../src/storage/index.ts";
+import { Storage, isDamage, type StorageError } from "../../src/storage/index.ts";
 import { plainVolume } from "../../src/wire/index.ts";
 import { MemoryFiles } from "../support/memory-files.ts";
 import { PowerCutDisk, survivals } from "../support/power-cut-disk.ts";
@@ -161,16 +161,5 @@ describe("a history that is given up", () => {
     expect(storage).toMatchObject({ isQuarantined: true, isDamaged: false, quarantineCount: 0 });
     await storage.close();
     await expectGivenUp(folder);
-  });
-
-  test("for a stopped server leaves its disk incomplete", async () => {
-    const { folder, storage } = await healthy();
-    const giveUp = () => giveUpHistory(optionsFor(folder), "Asked to");
-    await expect(giveUp()).rejects.toMatchObject({ code: "locked" });
-    await storage.close();
-    expect(await giveUp()).toBe(path.join(folder, "version-2", "given-up-1"));
-    expect(await giveUp()).toBeNull();
-    const left = await (await expectGivenUp(folder)).readVolume();
-    expect(left).toEqual({ ...plainVolume, ensembleId: "e1", isIncomplete: true });
   });
 });

@@ -92,8 +92,8 @@ export class Quarantine {
     for (const folder of this.#folders) await removeHistory(folder);
   }
 
-  /** Moves the whole history aside, and returns where. Nothing may be written meanwhile. */
-  async begin({ message: reason, file, offset, isGivenUp = false }: Damage): Promise<string> {
+  /** Moves the whole history aside. Nothing may be written meanwhile. */
+  async begin({ message: reason, file, offset, isGivenUp = false }: Damage): Promise<void> {
     // A move that a full disk has stopped goes on, or the history would be in two folders.
     const [state, ...begun] = (await this.#readMark()) ?? [];
     const names = state === "moving" ? begun : [await this.#freeName(DAMAGED)];
@@ -110,7 +110,6 @@ export class Quarantine {
     this.#isMarked = true;
     this.#isGivenUp = isGivenUp;
     await this.#moveAll(name);
-    return folder;
   }
 
   /** Ends the quarantine, because a leader's whole history is on the disk. */
