@@ -73,7 +73,9 @@ test("the archive of another ensemble on one voter is warned of, and is not serv
   const right = await backUp(group, "/production");
   await group.kill();
   await Promise.all([1, 2].map((id) => run(group, ...right, ...into(group, id))));
-  expect(await run(group, ...wrong, ...into(group, 3))).toContain("the data of 'staging'");
+  const output = await run(group, ...wrong, ...into(group, 3));
+  expect(output).toContain("the data of 'staging'");
+  expect(output).not.toContain("each other voter needs");
   for (const id of [3, 1, 2]) await group.startServer(id);
   await group.whenLed([1, 2]);
   expect(await nodesAt(group, 1)).toEqual(["production"]);

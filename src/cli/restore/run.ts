@@ -81,7 +81,7 @@ async function runInto(run: Run, file: string): Promise<void> {
   const sourceKeys = flags.keyFile === undefined ? keys : readKeyFile(flags.keyFile);
   const role = roleOf(config);
   const ports = new PortHold();
-  const found = { isUndo: false, doOthersServe: false, warnings: [] as string[] };
+  const found = { isUndo: false, isForeign: false, doOthersServe: false, warnings: [] as string[] };
   const isPlain =
     run.target.kind === "latest" && (flags.replaces ?? flags.dataLogDir) === undefined;
   const done = await restoreInto({
@@ -105,7 +105,9 @@ async function runInto(run: Run, file: string): Promise<void> {
         flags.dataLogDir ?? ownLogsOf(archive, config),
       );
       found.isUndo = input.isUndo;
-      found.warnings.push(...warnOfOtherEnsemble(config, input));
+      const warnings = warnOfOtherEnsemble(config, input);
+      found.isForeign = warnings.length > 0;
+      found.warnings.push(...warnings);
       return input;
     },
     confirm: async () => {
@@ -125,6 +127,8 @@ async function runInto(run: Run, file: string): Promise<void> {
   ];
   // To restore the others as well would lose what they serve, so no command for that is printed.
   if (found.doOthersServe) advice.push(adviseRejoin(file));
+  else if (found.isForeign)
+    advice.push(`If you want this data, each voter needs --zxid ${formatHex(done.zxid)}`);
   else if (role === "voter")
     advice.push(...adviseOtherVoters(run, file, found.isUndo ? null : done.zxid));
   if (undo !== null) advice.push(`To undo it: ${undo}`);
