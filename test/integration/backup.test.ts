@@ -15,6 +15,7 @@ import { tmpdir } from "node:os";
 import path from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { isHistoryFile } from "../../src/storage/index.ts";
 import { FolderStore, findRanges, openArchive } from "../../src/backup/index.ts";
 import { readMoment } from "../../src/backup/moments/read-moment.ts";
 import { seededRandom, randomInt } from "../../src/base/index.ts";
@@ -239,11 +240,13 @@ describe("a deletion is undone in place", () => {
 
   test("a folder with data is refused, and stays as it is", async () => {
     const { dataFolder } = ensemble.member(1);
-    const before = readdirSync(path.join(dataFolder, "version-2"));
+    // The running server writes its small files at any time.
+    const history = () => readdirSync(path.join(dataFolder, "version-2")).filter(isHistoryFile);
+    const before = history();
     const { exitCode, stderr } = await run("restore", path.join(folder, "undo"), dataFolder);
     expect(exitCode).toBe(1);
     expect(stderr).toContain("has data: move it away first");
-    expect(readdirSync(path.join(dataFolder, "version-2"))).toEqual(before);
+    expect(history()).toEqual(before);
     expect(existsSync(path.join(folder, "nothing"))).toBe(false);
   });
 });
