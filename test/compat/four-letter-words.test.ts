@@ -15,6 +15,9 @@ const WORDS = [
   ...["srst", "srvr", "stat", "stmk", "wchc", "wchp", "wchs"],
 ];
 
+/** So long that no client pings, because `cons` shows the last operation. */
+const SESSION_TIMEOUT_MS = 600_000;
+
 /** Replaces sessions, times, addresses and numbers in an answer with placeholders. */
 function mask(word: string, answer: string): string {
   const masked = answer
@@ -45,7 +48,8 @@ function dumpShape(lines: readonly string[]): string[] {
 }
 
 async function openClients(address: string): Promise<EnsembleClient[]> {
-  const clients = [await connect(address), await connect(address)];
+  const options = { sessionTimeoutMs: SESSION_TIMEOUT_MS };
+  const clients = [await connect(address, options), await connect(address, options)];
   for (const client of clients) {
     await client.create("/eph-", "", { mode: "ephemeralSequential" });
     await client.exists("/", { watch: () => undefined });
@@ -101,7 +105,7 @@ function compare(apache: Map<string, string>, ensemble: Map<string, string>): vo
 const groups: TestEnsemble[] = [];
 
 async function startGroup(kind: Program, count: number, whitelist = "*"): Promise<TestEnsemble> {
-  const config = { "4lw.commands.whitelist": whitelist };
+  const config = { "4lw.commands.whitelist": whitelist, maxSessionTimeout: SESSION_TIMEOUT_MS };
   const group = await layOutSteady(count, config);
   groups.push(group);
   await group.start(kind);

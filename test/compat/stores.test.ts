@@ -119,6 +119,9 @@ await describeWithPeers("Key and trust stores", peers, () => {
       const jvmFlags = ["-Xmx128m", "-XX:TieredStopAtLevel=1"];
       const server = await startStock(program, 1, config, { jvmFlags });
       onTestFinished(() => server.dispose());
+      // A cold JVM may miss its own limit for the first handshake, which looks like a refusal.
+      const first = readFileSync(file(`${CLIENTS[0]}.pem`));
+      await visit(port, { key: first, cert: first, maxVersion: "TLSv1.2" });
       for (const maxVersion of ["TLSv1.2", "TLSv1.3"] as const) {
         const found: string[] = [];
         for (const name of CLIENTS) {

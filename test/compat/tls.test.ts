@@ -89,6 +89,8 @@ await describeWithPeers(
         secureClientPort: port,
         secureClientPortAddress: "127.0.0.1",
         serverCnxnFactory: "org.apache.zookeeper.server.NettyServerCnxnFactory",
+        // On a busy machine, a cold JVM needs more than the default of 5 s for its first handshake.
+        "ssl.handshakeDetectionTimeoutMillis": 45_000,
         ...config,
       };
       const jvmFlags = kind === "apache" ? ["-Xmx128m", "-XX:TieredStopAtLevel=1"] : [];

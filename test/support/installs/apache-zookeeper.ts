@@ -24,7 +24,8 @@ const VERSIONS = {
   "3.5": ["3.5.10"],
   "3.4": ["3.4.14"],
 } as const;
-const CLI_TIMEOUT_MS = 30_000;
+/** Only ends a client that hangs. A cold JVM can take more than 30 s on a busy machine. */
+const CLI_TIMEOUT_MS = 120_000;
 
 /** A release line: one that is maintained, or an old one whose files are still in use. */
 export type ApacheLine = keyof typeof VERSIONS;
