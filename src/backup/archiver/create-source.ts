@@ -37,7 +37,8 @@ const QUICK_ANSWER_MS_MAX = 2000;
 const STANDALONE =
   "it is standalone, and has no port for archivers. Give it a line server.1 and " +
   "standaloneEnabled=false, which makes it an ensemble of one, or run this version of Ensemble " +
-  "on its data. 'ensemble restore' and 'ensemble export --archive' also read a copy of its dataDir";
+  "on its data. 'ensemble restore' and 'ensemble export --archive' also read a copy of its dataDir. " +
+  "If it leads a restored ensemble, it only lacks the list of members: name a follower too";
 
 export function createSource(options: SourceOptions): EnsembleSource {
   return new Source(options);
@@ -57,13 +58,18 @@ class Source implements EnsembleSource {
     const failures: Failures = new Map();
     const { tail, server, kind } = await this.#openAt(servers, failures);
     if (tail !== undefined) return tail;
-    // During a migration or an upgrade, only some of the servers have feeds.
+    // During a migration or an upgrade, only some of the servers have feeds. After a restore, the
+    // first ZooKeeper leader names no members.
+    let asked = server;
     for (const other of kind === "feeds" ? [] : parseConnectString(servers).servers) {
       const name = formatAddress(other);
-      if (name === server || (await askKind(other, this.#access().tls)) !== "feeds") continue;
-      const next = await this.#openAt(name, failures);
+      if (name === server) continue;
+      const itsKind = await askKind(other, this.#access().tls);
+      const lacksMembers = failures.get(asked)?.message === STANDALONE;
+      if (itsKind !== "feeds" && !(lacksMembers && itsKind === "zookeeper")) continue;
+      const next = await this.#openAt((asked = name), failures);
       if (next.tail !== undefined) return next.tail;
-      break;
+      if (itsKind === "feeds") break;
     }
     const reasons = [...failures].map(([place, { message }]) => `  ${place}: ${message}`);
     throw new BackupError(
