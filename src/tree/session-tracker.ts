@@ -121,12 +121,15 @@ export class SessionTracker {
     return this.#sessions.get(id)?.closing === true;
   }
 
-  /** Returns the expired sessions, earliest first, and marks them as closing. */
-  expire(nowMs: number): bigint[] {
+  /** Returns at most `countMax` expired sessions, earliest first, and marks them as closing. */
+  expire(nowMs: number, countMax = Infinity): bigint[] {
     const expired: bigint[] = [];
     const due = Array.from(this.#buckets.keys()).filter((deadlineMs) => deadlineMs <= nowMs);
     for (const deadlineMs of due.sort((left, right) => left - right)) {
-      expired.push(...(this.#buckets.get(deadlineMs) ?? []));
+      for (const id of this.#buckets.get(deadlineMs) ?? []) {
+        if (expired.length >= countMax) break;
+        expired.push(id);
+      }
     }
     for (const id of expired) this.setClosing(id);
     return expired;

@@ -6,11 +6,16 @@ import { SessionTracker, type SessionOwner } from "../../tree/index.ts";
 import { ErrorCode, JuteReader, OpCode } from "../../wire/index.ts";
 import type { SessionClock } from "./session-clock.ts";
 
+/** The most expired sessions whose end is proposed and not applied. Clients' writes queue behind. */
+const EXPIRING_MAX = 500;
+
 export class LeaderSessions {
   /** Start of this server's leadership, in monotonic ms. */
   readonly startedAtMs: number;
   readonly #tracker: SessionTracker;
   readonly #clock: SessionClock;
+  readonly #expiring = new Set<bigint>();
+  #hasOverdue = false;
 
   constructor(tickTimeMs: number, clock: SessionClock) {
     this.#tracker = new SessionTracker(tickTimeMs);
@@ -76,11 +81,21 @@ export class LeaderSessions {
 
   remove(id: bigint): void {
     this.#tracker.remove(id);
+    this.#expiring.delete(id);
   }
 
-  /** Returns the sessions whose time is up; each is returned once. */
-  expire(): bigint[] {
-    return this.#tracker.expire(this.#clock.nowMs());
+  /** Whether the last `expire` may have left sessions whose time is up. */
+  get hasOverdue(): boolean {
+    return this.#hasOverdue;
+  }
+
+  /** Returns some of the sessions whose time is up; each is returned once. */
+  expire(countMax: number): bigint[] {
+    const room = Math.min(countMax, EXPIRING_MAX - this.#expiring.size);
+    const expired = room > 0 ? this.#tracker.expire(this.#clock.nowMs(), room) : [];
+    for (const id of expired) this.#expiring.add(id);
+    this.#hasOverdue = expired.length >= room;
+    return expired;
   }
 
   /** Returns the sessions by the time that they have left, in ms; the shortest time comes first. */

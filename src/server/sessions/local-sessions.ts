@@ -55,9 +55,9 @@ export class LocalSessions {
     this.#tracker = new SessionTracker(this.#tickTimeMs);
   }
 
-  /** Ends the sessions whose time is up, and returns their ids. */
-  expire(): bigint[] {
-    const expired = this.#tracker.expire(this.#clock.nowMs());
+  /** Ends at most `countMax` sessions whose time is up, and returns their ids. */
+  expire(countMax: number): bigint[] {
+    const expired = this.#tracker.expire(this.#clock.nowMs(), countMax);
     for (const id of expired) this.#tracker.remove(id);
     return expired;
   }

@@ -62,6 +62,9 @@ export interface SessionServiceOptions {
 /** Owner of sessions whose clients are connected to this server. */
 export const HERE = 0;
 
+/** The most sessions that one turn ends. After an election, all dead ones expire in one tick. */
+const EXPIRED_PER_TURN_MAX = 250;
+
 const noBody = Buffer.alloc(0);
 
 export class SessionService {
@@ -247,18 +250,18 @@ export class SessionService {
 
   /** Ends the sessions whose time is up. Call at each turn in which clients are served. */
   keep(): void {
-    if (!this.#clock.isDue()) return;
+    if (!this.#clock.isDue() && this.#leading?.hasOverdue !== true) return;
     for (const { sessionId, timeoutMs } of this.#touches.takeLocal()) {
       this.#local.touch(sessionId, timeoutMs);
     }
-    for (const sessionId of this.#local.expire()) {
+    for (const sessionId of this.#local.expire(EXPIRED_PER_TURN_MAX)) {
       this.#options.logger.info("Local session expired", { session: formatHex(sessionId) });
       this.#serving.get(sessionId)?.destroy();
     }
     const leading = this.#leading;
     if (leading === undefined) return;
     for (const { sessionId } of this.#touches.takeGlobal()) leading.touch(sessionId);
-    for (const sessionId of leading.expire()) {
+    for (const sessionId of leading.expire(EXPIRED_PER_TURN_MAX)) {
       this.#options.metrics.sessionsExpired += 1;
       this.#options.logger.info("Session expired", { session: formatHex(sessionId) });
       this.#host.submitSession(sessionId, OpCode.closeSession, noBody);
@@ -296,13 +299,15 @@ export class SessionService {
    * Handles a session that has moved to another server. If the old connection has pending requests,
    * it is closed, because their answers could not be told from answers to the new connection.
    * Otherwise it stays open until it writes, as in ZooKeeper. Its client may be alive, and after a
-   * disconnect would only take the session back.
+   * disconnect would only take the session back. But it is closed when it falls silent,
+   * because the end of its session no longer tells that its client is gone.
    */
   movedAway(sessionId: bigint): void {
     const connection = this.#serving.get(sessionId);
     if (connection === undefined) return;
     connection.isMovedAway = true;
     if (connection.pendingCount > 0) connection.destroy();
+    else connection.frames.limitSilence(connection.timeoutMs, () => connection.destroy());
   }
 
   /** On a learner: handles the leader's answer to a revalidation. */

@@ -22,6 +22,8 @@ export class PendingChanges {
   readonly #tree: DataTree;
   readonly #table: NodeTable;
   readonly #records = new PendingRecords();
+  /** For each owner of a node that is not created yet: the newest such zxid, oldest first. */
+  readonly #newOwners = new Map<bigint, bigint>();
   readonly #digest = new TreeDigest();
   readonly #root = new PathKey().setText("/");
   readonly #parentPath = new PathKey();
@@ -77,6 +79,10 @@ export class PendingChanges {
     const deletedRow = this.#records.find(hash, path)?.row ?? NO_ROW;
     const created = this.#records.push(path, hash, deletedRow, stamp.zxid);
     created.setNew(owner, stamp);
+    if (owner !== 0n) {
+      this.#newOwners.delete(owner);
+      this.#newOwners.set(owner, stamp.zxid);
+    }
     created.childCount = 0;
     created.dataLength = dataLengthOf(data);
     created.pathCrc = path.checksum();
@@ -122,7 +128,7 @@ export class PendingChanges {
     const key = this.#parentPath;
     const present = this.#tree.ephemeralsOf(sessionId);
     const paths = new Set(present.filter((path) => isOwned(this.get(key.setText(path)))));
-    for (const node of this.#records.newest()) {
+    for (const node of this.#newOwners.has(sessionId) ? this.#records.newest() : []) {
       if (isOwned(node)) paths.add(this.#records.pathOf(node));
     }
     return Array.from(paths);
@@ -143,6 +149,11 @@ export class PendingChanges {
   /** Drops the changes of transactions up to `zxid`, because the tree has applied them. */
   applied(zxid: bigint): void {
     this.#records.dropUpTo(zxid);
+    if (this.#newOwners.size === 0) return;
+    for (const [owner, newest] of this.#newOwners) {
+      if (newest > zxid) return;
+      this.#newOwners.delete(owner);
+    }
   }
 
   /** Starts a transaction whose changes `rollBack` can undo. */
