@@ -230,12 +230,12 @@ test("an observer does not answer a vote from an earlier round", () => {
   expect(peer.vote(2, { leader: 2, round: 3 }).votes).toEqual([]);
 });
 
-test("a looking server repeats its vote, and doubles the pause each time", () => {
+test("a looking server repeats its vote, and doubles the pause up to a second", () => {
   const peer = new ScriptedPeer();
   const sentAtMs: number[] = [];
   for (let ms = 10; ms <= 3500; ms += 10) if (peer.wait(10).votes.length > 0) sentAtMs.push(ms);
   const pauses = sentAtMs.map((ms, index) => ms - (sentAtMs[index - 1] ?? 0));
-  expect(pauses).toEqual([200, 400, 800, 1600]);
+  expect(pauses).toEqual([200, 400, 800, 1000, 1000]);
 });
 
 test("a serving leader or follower answers a looking server with the current leader and epoch", () => {

@@ -111,7 +111,7 @@ export const QUORUM_KEYS: readonly ConfigKey[] = [
     default: "60000",
     unit: "ms",
     min: 1,
-    doc: "The longest pause between repeated votes.",
+    doc: "The longest pause between repeated votes. It is never above five times the shortest.",
   },
   {
     name: "fastleader.minNotificationInterval",

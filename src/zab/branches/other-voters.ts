@@ -34,11 +34,6 @@ export class OtherVoters {
     return this.#fits(heard);
   }
 
-  /** Whether a server has been heard on another branch. */
-  get hasStrangers(): boolean {
-    return [...this.#heard.values()].some((heard) => !this.#fits(heard));
-  }
-
   /** A server that leads on another branch. */
   get otherLeader(): { readonly sid: bigint; readonly standing: Standing } | undefined {
     for (const [sid, heard] of this.#heard) {

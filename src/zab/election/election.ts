@@ -24,6 +24,9 @@ export const UNINITIALISED_ZXID = -1n;
  */
 const ROUND_MAX = 2n ** 62n;
 
+/** The pause between repeated votes grows to at most so many times its first length. */
+const PAUSE_GROWTH_MAX = 5;
+
 /** Milliseconds between switches of the set of candidates, while a configuration is proposed. */
 const TURN_MS = 2000;
 
@@ -168,10 +171,8 @@ export class Election {
     if (isChanging && nowMs >= this.#turnAtMs) this.#turn();
     else if (this.#mayStand() !== this.#stands || this.#isCandidateOut()) this.#beginRound();
     if (nowMs < this.#rebroadcastAtMs) return;
-    // Nobody notifies a server without a vote, or on another branch, of a decision. It must ask.
-    const counts = this.#hasCandidate() && this.#initial.zxid !== UNINITIALISED_ZXID;
-    const isPatient = counts && !this.#others.hasStrangers;
-    const maxMs = isPatient ? timing.rebroadcastMaxMs : timing.rebroadcastMinMs * 10;
+    // Only a vote dials a peer again, and nobody tells a server of a decision that it has missed.
+    const maxMs = Math.min(timing.rebroadcastMaxMs, timing.rebroadcastMinMs * PAUSE_GROWTH_MAX);
     this.#rebroadcastMs = Math.min(this.#rebroadcastMs * 2, maxMs);
     this.#broadcast();
   }
