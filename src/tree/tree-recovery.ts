@@ -22,6 +22,7 @@ export class TreeRecovery {
   mismatchCount = 0;
   /** Number of transactions replayed from the log. */
   replayedCount = 0;
+  replayedBytes = 0;
   /**
    * Before this transaction the tree's digest is not right, because the snapshot has parts of the
    * transactions up to it.
@@ -70,6 +71,7 @@ export class TreeRecovery {
     this.#check.expect(txn);
     this.tree.applyView(txn);
     this.replayedCount += 1;
+    this.replayedBytes += end - start;
     const isRight = this.#check.accepts(txn) || this.isSettling;
     this.mismatchCount = isRight ? 0 : this.mismatchCount + 1;
   }

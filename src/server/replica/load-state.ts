@@ -39,6 +39,7 @@ export interface LoadedState {
   readonly recovered: RecoveredState;
   /** Number of transactions replayed from the log. */
   readonly replayedCount: number;
+  readonly replayedBytes: number;
   /**
    * Whether the tree has parts of later transactions, so that its digest is not right yet. These
    * transactions are all decided.
@@ -119,7 +120,7 @@ export async function loadState(
   setLongCrc32(crc32);
   const target = new TreeRecovery(options.reads353, isFirst);
   const recovered = await storage.recover(target, options.recentCount, options.recentBytes);
-  const { tree, mismatchCount, replayedCount, isSettling } = target;
+  const { tree, mismatchCount, replayedCount, replayedBytes, isSettling } = target;
   if (mismatchCount > 0) {
     options.logger.error("The recovered tree's digest is not the logged one", {
       zxid: formatHex(recovered.lastZxid),
@@ -128,12 +129,13 @@ export async function loadState(
   }
   const configText = writeConfigNode(tree, options.activeConfig());
   const isEmpty = recovered.snapshotZxid < 0n && recovered.lastZxid === 0n;
+  const state = { tree, replayedCount, replayedBytes, isSettling, isEmpty, configText };
   if (isEmpty && (!options.mayBeginEmpty || storage.isQuarantined)) {
     const uninitialised = { ...recovered, lastZxid: UNINITIALISED_ZXID };
-    return { tree, recovered: uninitialised, replayedCount, isSettling, isEmpty, configText };
+    return { ...state, recovered: uninitialised };
   }
   if (recovered.snapshotZxid < 0n) await writeFirstSnapshot(storage, tree);
-  return { tree, recovered, replayedCount, isSettling, isEmpty, configText };
+  return { ...state, recovered };
 }
 
 /**

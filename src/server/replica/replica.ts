@@ -26,10 +26,10 @@ import { QuorumLinks } from "../peers/quorum-links.ts";
 import type { ReplicaListener, ReplicaOptions } from "./replica-options.ts";
 import { readState } from "../reconfig/index.ts";
 import { checkReceivedRun } from "./received-txns.ts";
-import { ReplicatedTree, type FirstTree } from "./replicated-tree.ts";
+import { ReplicatedTree } from "./replicated-tree.ts";
 import { SnapshotWriter } from "./snapshot-writer.ts";
 import { StateReplacement } from "./state-replacement.ts";
-import { renewConfigNode, writeConfigNode } from "./load-state.ts";
+import { renewConfigNode, writeConfigNode, type LoadedState } from "./load-state.ts";
 import { TreeRepair } from "./tree-repair.ts";
 import { Turns } from "./turns.ts";
 
@@ -50,7 +50,7 @@ export class Replica {
   readonly #commits: CommitRecord;
   #election: ElectionNetwork | undefined;
 
-  constructor(first: FirstTree, options: ReplicaOptions, listener: ReplicaListener) {
+  constructor(first: LoadedState, options: ReplicaOptions, listener: ReplicaListener) {
     this.#options = options;
     this.#listener = listener;
     this.peer = options.peer;
@@ -73,17 +73,21 @@ export class Replica {
       },
       failed: (error) => this.#fail(error),
     });
-    this.#snapshots = new SnapshotWriter({
-      storage: options.storage,
-      logger: options.logger,
-      every: options.snapshotEvery,
-      purges: options.purges,
-      rollLog: () => this.#disk.rollLog(),
-      failed: () => {
-        options.metrics.snapshotErrors += 1;
+    this.#snapshots = new SnapshotWriter(
+      {
+        storage: options.storage,
+        logger: options.logger,
+        every: options.snapshotEvery,
+        purges: options.purges,
+        rollLog: () => this.#disk.rollLog(),
+        failed: () => {
+          options.metrics.snapshotErrors += 1;
+        },
+        diskFailed: (error) => this.#fail(error),
       },
-      diskFailed: (error) => this.#fail(error),
-    });
+      first.tree.nodeCount,
+    );
+    this.#snapshots.logged(first.replayedCount, first.replayedBytes);
     this.#fileChecks = this.#createFileChecks();
     this.#replacement = this.#createReplacement();
     this.#repair = new TreeRepair(options);
@@ -294,7 +298,10 @@ export class Replica {
 
   #deliver(bytes: Buffer, start: number, end: number, wallMs: number): void {
     const applied = this.#state.apply(bytes, start, end, this.#listener);
-    if (!this.peer.isServing) return;
+    if (!this.peer.isServing) {
+      this.#snapshots.logged(1, end - start);
+      return;
+    }
     // Wall clocks may be set back, and those of two servers differ.
     const sinceRequestMs = Math.max(0, wallMs - applied.timeMs);
     this.#options.metrics.noteApplied(sinceRequestMs, applied.isOwn);

@@ -52,15 +52,20 @@ export class SnapshotWriter {
   /** The run that must be given up. */
   #cancelled: Promise<void> | undefined;
 
-  constructor(options: SnapshotWriterOptions) {
+  constructor(options: SnapshotWriterOptions, nodeCount = 0) {
     this.#options = options;
-    this.#beginInterval(0);
+    this.#beginInterval(nodeCount);
+  }
+
+  /** Counts log that has come without service: at the start, or from a leader while joining. */
+  logged(transactions: number, payloadBytes: number): void {
+    this.#transactionsLeft -= transactions;
+    this.#bytesLeft -= payloadBytes;
   }
 
   /** Counts a transaction that was applied to `tree`, and starts a snapshot when one is due. */
   applied(tree: DataTree, payloadBytes: number): void {
-    this.#transactionsLeft -= 1;
-    this.#bytesLeft -= payloadBytes;
+    this.logged(1, payloadBytes);
     this.#owedBytes += payloadBytes * BYTES_PER_LOG_BYTE;
     if (this.#transactionsLeft > 0 && this.#bytesLeft > 0) return;
     if (this.#running !== undefined) return;
