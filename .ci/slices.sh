@@ -22,7 +22,7 @@ slice servers-quorum "${vitest[@]}" test/integration/{bootstrap,branches,data-ce
   test/integration/{lagging-follower,members,observer-masters,ordering,read-only-mode,reconfig}.test.ts \
   test/integration/{disk-*,known-holes,lost-log,other-tree,recover,slow-learner,write-history}.test.ts
 slice servers-clients "${vitest[@]}" test/integration/{clickhouse,client-*,local-sessions,multi-create2}.test.ts \
-  test/integration/{*limits,memory-guard,node-reaper,recipes/!(lock),sessions,throttles,watches}.test.ts
+  test/integration/{*limits,memory-guard,node-reaper,recipes/!(lock),second-month,sessions,throttles,watches}.test.ts
 slice servers-security "${vitest[@]}" test/integration/{accounts,audit,command-access,door-logins}.test.ts \
   test/integration/{encryption,fuzz-handshakes,hostile,https,*-identities,quorum-tls,safety}.test.ts \
   test/integration/{secrets-in-logs,secured-tools,tls}.test.ts

@@ -121,6 +121,11 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
     return this.#stage === "open";
   }
 
+  /** Whether it waits for its session. */
+  get isConnecting(): boolean {
+    return this.#stage === "connecting";
+  }
+
   /** Whether the client has begun to speak the session protocol. */
   get hasBegunHandshake(): boolean {
     return this.#stage !== "greeting";

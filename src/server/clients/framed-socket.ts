@@ -26,6 +26,8 @@ export const PauseReason = {
   delayed: 16,
   /** Later requests depend on a result that is not there yet, such as the verdict on a token. */
   result: 32,
+  /** The server closes the connection when its requests are answered. */
+  closing: 64,
 } as const;
 
 export type PauseReason = (typeof PauseReason)[keyof typeof PauseReason];

@@ -1,9 +1,9 @@
 /**
- * Hands the leadership over, on request and before this server stops. The core does the hand-over;
- * this class makes the server's clients wait, and finds out the outcome.
+ * Hands the leadership over, on request, before this server stops, and before the zxid counter
+ * ends. The core does the hand-over; this class makes the server's clients wait, and finds out the outcome.
  */
 import type { Clock, Logger } from "../../base/index.ts";
-import { PacketType } from "../../wire/index.ts";
+import { PacketType, zxidCounter } from "../../wire/index.ts";
 import type { HandOverFailure, HandOverProblem, PeerEvent } from "../../zab/index.ts";
 import type { ClientPause } from "../clients/client-pause.ts";
 import type { Replica } from "../replica/replica.ts";
@@ -37,9 +37,14 @@ export interface LeadershipOptions {
 /** Longest wait for the next leader, in ms. */
 const OUTCOME_MS_MAX = 5000;
 
+/** From this counter on, a leader hands over. It leaves some tries at the highest rate of writes. */
+const LATE_COUNTER = 2 ** 32 - 2 ** 22;
+const RETRY_MS = 5000;
+
 export class Leadership {
   readonly #options: LeadershipOptions;
   #settle: ((leader: bigint | undefined) => void) | undefined;
+  #nextTryAtMs = 0;
 
   constructor(options: LeadershipOptions) {
     this.#options = options;
@@ -85,6 +90,15 @@ export class Leadership {
   async resign(): Promise<void> {
     const { leader } = this.#options.replica.peer;
     if (leader?.handOver.canBeSpared === true) await this.handOver(undefined);
+  }
+
+  /** Begins a new epoch by a hand-over if the counter nears its end. Call at each turn. */
+  keep(nowMs: number): void {
+    const { leader } = this.#options.replica.peer;
+    if (leader === undefined || nowMs < this.#nextTryAtMs) return;
+    const isLate = zxidCounter(leader.newestZxid) >= LATE_COUNTER;
+    this.#nextTryAtMs = nowMs + (isLate ? RETRY_MS : 1000);
+    if (isLate) void this.handOver(undefined);
   }
 
   /** Handles an event of the core; must be called for all events. */

@@ -20,6 +20,7 @@ import { ClientPause } from "../clients/client-pause.ts";
 import { warnOfBadFrame, warnOfLongOutput } from "../clients/client-warnings.ts";
 import type { ClientRequest, LongOutput } from "../clients/connection-gate.ts";
 import type { WordOutcome } from "../clients/framed-socket.ts";
+import { GentleClose } from "../clients/gentle-close.ts";
 import { withoutCreate2 } from "../clients/multi-stats.ts";
 import type { Feeds } from "../feeds/index.ts";
 import { RequestLimits, type RateLimitedLog } from "../limits/index.ts";
@@ -71,6 +72,8 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
   readonly #options: RequestProcessorOptions;
   readonly #connections = new Set<ClientConnection>();
   readonly #hold = new ClientPause(this.#connections);
+  readonly #closer = new GentleClose();
+  #isStopping = false;
   readonly #readOnly: ReadOnlyMode;
   #dirty: ClientConnection[] = [];
   #watches = new WatchTable();
@@ -189,7 +192,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
   connect(connection: ClientConnection, request: ConnectRequest): void {
     const { isReadOnly, lastZxid } = this;
     const state = { isServing: this.#mayServe(), isReadOnly, lastZxid };
-    if (!this.#admission.admits(connection, request, state)) {
+    if (this.#isStopping || !this.#admission.admits(connection, request, state)) {
       connection.destroy();
       return;
     }
@@ -306,7 +309,11 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     }
     if (this.isReadOnly || this.#replica().isServing) this.sessions.keep();
     this.accounts.keep();
-    if (!this.#hold.isKeeping) this.#flushDirty();
+    if (!this.#hold.isKeeping) {
+      this.#flushDirty();
+      this.#closer.keep();
+    }
+    this.leadership.keep(this.turnMs());
     this.feeds.flush(this.turnMs());
   }
 
@@ -324,6 +331,15 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
 
   failed(error: unknown): void {
     this.#options.failed(error);
+  }
+
+  /** Takes no more sessions or requests, and closes the connections when they have all answers. */
+  async dismissClients(): Promise<void> {
+    this.#isStopping = true;
+    for (const connection of this.#connections) {
+      if (connection.isConnecting) connection.destroy();
+    }
+    await this.#closer.close(this.#connections);
   }
 
   close(): void {
