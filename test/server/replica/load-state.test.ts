@@ -5,7 +5,11 @@
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { nullLogger } from "../../../src/base/index.ts";
-import { loadStateOrQuarantine, writeConfigNode } from "../../../src/server/replica/load-state.ts";
+import {
+  loadStateOrQuarantine,
+  renewConfigNode,
+  writeConfigNode,
+} from "../../../src/server/replica/load-state.ts";
 import { DataTree, CONFIG_PATH } from "../../../src/tree/index.ts";
 import { runOf, formatQuorumConfig, parseQuorumConfig } from "../../../src/wire/index.ts";
 import type { QuorumConfig } from "../../../src/wire/index.ts";
@@ -54,6 +58,14 @@ describe("writeConfigNode()", () => {
     writeConfigNode(tree, stated);
     expect(shownBy(tree).text).toBe(formatQuorumConfig(stated));
   });
+});
+
+test("renewConfigNode() replaces only an older configuration", () => {
+  const [behind, ahead] = [treeWith(older), treeWith(newer)];
+  renewConfigNode(behind, newer);
+  renewConfigNode(ahead, older);
+  const text = formatQuorumConfig(newer);
+  expect([shownBy(behind).text, shownBy(ahead).text]).toEqual([text, text]);
 });
 
 test("a start fails on an unknown transaction type, but does not quarantine the intact log", async () => {
