@@ -9,11 +9,12 @@
 import { assert } from "../../base/index.ts";
 import { CONFIG_PATH, type DataTree, type PrepareRequest } from "../../tree/index.ts";
 import { PacketType, RECORD_HEAD_BYTES, payloadEnd, snapshotPieces } from "../../wire/index.ts";
-import type { LinkPacket, Notification, Run, SnapshotTaker } from "../../wire/index.ts";
+import type { Notification, Run } from "../../wire/index.ts";
 import type { Ineligibility } from "../../wire/index.ts";
 import { DigestRequest, isEmptyReady, type Dial } from "../../zab/index.ts";
-import type { LinkId, Lookup, Peer, PeerEvent, Ready, Replacement, Send } from "../../zab/index.ts";
+import type { Lookup, Peer, PeerEvent, Ready, Replacement, Send } from "../../zab/index.ts";
 import { CommitRecord } from "./commit-record.ts";
+import { createLinks } from "./create-links.ts";
 import type { DigestHistory } from "./digest-history.ts";
 import { DiskQueue, type StateEnd } from "./disk-queue.ts";
 import type { DiskCondition } from "./disk-space.ts";
@@ -22,10 +23,9 @@ import type { ElectionNetwork } from "../peers/election-network.ts";
 import { LearnerPorts } from "../peers/learner-ports.ts";
 import { LogSync } from "./log-sync.ts";
 import { noteOddPeer } from "../peers/note-odd-peer.ts";
-import { QuorumLinks } from "../peers/quorum-links.ts";
+import type { QuorumLinks } from "../peers/quorum-links.ts";
 import type { ReplicaListener, ReplicaOptions } from "./replica-options.ts";
 import { readState } from "../reconfig/index.ts";
-import { checkReceivedRun } from "./received-txns.ts";
 import { ReplicatedTree } from "./replicated-tree.ts";
 import { SnapshotWriter } from "./snapshot-writer.ts";
 import { StateReplacement } from "./state-replacement.ts";
@@ -93,7 +93,7 @@ export class Replica {
     this.#repair = new TreeRepair(options);
     this.#commits = new CommitRecord(this.peer, this.#disk, options.storage);
     this.logSync = new LogSync(options);
-    this.links = this.#createLinks();
+    this.links = createLinks(this, this.#replacement, options);
     this.ports = new LearnerPorts(options, this.peer, this.links, options.logger);
   }
 
@@ -389,50 +389,6 @@ export class Replica {
       },
       isStopped: () => this.turns.isStopped,
     });
-  }
-
-  #createLinks(): QuorumLinks {
-    const { logger, metrics, packetBytesMax, lookup, transport } = this.#options;
-    const handlers = {
-      accepted: (link: LinkId): void => {
-        this.schedule();
-        this.peer.linkAccepted(link);
-      },
-      opened: (link: LinkId): void => {
-        this.schedule();
-        this.peer.linkOpened(link);
-      },
-      progress: (link: LinkId): void => {
-        this.schedule();
-        this.peer.linkProgress(link);
-      },
-      closed: (link: LinkId): void => {
-        this.#replacement.linkClosed(link);
-        this.logSync.release(link);
-        if (this.turns.isStopped) return;
-        this.schedule();
-        this.peer.linkClosed(link);
-      },
-      packet: (link: LinkId, packet: LinkPacket): void => {
-        this.schedule();
-        const { type, run } = packet;
-        if (run !== undefined && link === this.peer.leaderLink) {
-          checkReceivedRun(run);
-          if (type !== PacketType.informRun) metrics.learnerProposals += run.count;
-        }
-        this.peer.receivePacket(link, packet);
-      },
-      snapshot: (link: LinkId, { zxid }: LinkPacket): SnapshotTaker =>
-        this.#replacement.receive(link, zxid, {
-          hold: () => this.links.hold(link, "snapshot"),
-          release: () => this.links.release(link, "snapshot"),
-          progress: () => {
-            this.schedule();
-            this.peer.linkProgress(link);
-          },
-        }),
-    };
-    return new QuorumLinks(handlers, { dataBytesMax: packetBytesMax, lookup, transport, logger });
   }
 
   #fail(error: unknown): void {

@@ -153,7 +153,7 @@ export class Quarantine {
 
   async #moveAll(name: string): Promise<void> {
     const isAcceptedEpochLost = await this.#isAcceptedEpochLost();
-    const [snapshots, logs] = [this.#home, this.#folders.at(-1)!];
+    const [snapshots, logs] = [this.#home, this.#folders.at(-1) ?? this.#home];
     await moveAside({
       from: { snapshots, logs },
       to: { snapshots: snapshots.within(name), logs: logs.within(name) },
