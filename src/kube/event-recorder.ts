@@ -1,10 +1,10 @@
 /**
  * Events (`events.k8s.io/v1`) about objects, for people who look at them with kubectl. Recording is
  * best effort: callers never wait for it, and limits keep it harmless. An event that repeats within
- * some minutes is counted in the existing Event. Each object has a budget for new Events that
- * refills slowly. The numbers of Events that wait or are remembered are bounded; beyond these
- * limits the recorder drops Events and counts them. Events do not replace the log: callers also log
- * what matters.
+ * some minutes is counted in the existing Event. Each object has a budget for each reason, which
+ * refills slowly, so that frequent Events do not hide rare ones. The numbers of Events that wait or
+ * are remembered are bounded; beyond these limits the recorder drops Events and counts them. Events
+ * do not replace the log: callers also log what matters.
  */
 
 import type { Logger } from "../base/index.ts";
@@ -26,11 +26,11 @@ const SERIES_MS = 10 * 60_000;
 /** The count of an Event is written at most this often. */
 const REWRITE_MS = 60_000;
 
-/** How many new Events one object may have at once, and the time until one more is allowed. */
+/** How many new Events of one object and reason may come at once, and the time until one more. */
 const BURST_MAX = 25;
 const REFILL_MS = 5 * 60_000;
 
-/** How many series, and how many budgets of objects, are remembered. */
+/** How many series, and how many budgets, are remembered. */
 const MEMORY_MAX = 2048;
 
 /** How many Events may wait to be sent, so that an API server that accepts none costs no memory. */
@@ -112,7 +112,7 @@ export class EventRecorder {
     const key = [subject.uid, note.type, note.reason, note.action, note.note].join("\n");
     const before = this.#series.get(key);
     const isNew = before === undefined || nowMs - before.lastMs >= SERIES_MS;
-    if (isNew && !this.#spend(subject.uid, nowMs)) {
+    if (isNew && !this.#spend(`${subject.uid} ${note.reason}`, nowMs)) {
       this.#dropped += 1;
       return;
     }
@@ -148,13 +148,13 @@ export class EventRecorder {
     };
   }
 
-  /** Takes one Event from the budget of an object. Returns false if the budget is used up. */
-  #spend(uid: string, nowMs: number): boolean {
-    const budget = this.#budgets.get(uid) ?? { left: BURST_MAX, refilledMs: nowMs };
+  /** Takes one Event from a budget. Returns false if the budget is used up. */
+  #spend(key: string, nowMs: number): boolean {
+    const budget = this.#budgets.get(key) ?? { left: BURST_MAX, refilledMs: nowMs };
     const refills = Math.floor((nowMs - budget.refilledMs) / REFILL_MS);
     budget.left = Math.min(BURST_MAX, budget.left + refills);
     budget.refilledMs += refills * REFILL_MS;
-    remember(this.#budgets, uid, budget);
+    remember(this.#budgets, key, budget);
     if (budget.left === 0) return false;
     budget.left -= 1;
     return true;

@@ -113,6 +113,14 @@ test("record() limits the Events of each object by a budget that refills slowly"
   expect(server.count("PATCH")).toBe(28);
 });
 
+test("record() lets no reason use up the budget of another", async () => {
+  const { server, recorder } = await prepare();
+  for (let index = 0; index < 30; index += 1) recorder.record(SUBJECT, note(`pod ${index}`));
+  recorder.record(SUBJECT, { ...note("claim"), reason: "VolumeDeleted" });
+  await recorder.flush();
+  expect(server.last("PATCH").body["reason"]).toBe("VolumeDeleted");
+});
+
 test("record() drops an Event that the API server refuses, and sends the next one", async () => {
   const { server, recorder } = await prepare();
   server.next("PATCH", (response) => sendStatus(response, 403, "Forbidden"));
