@@ -1,6 +1,6 @@
 /** The audit of a project with three dependencies, with the real npm and a registry on loopback. */
 import { once } from "node:events";
-import { writeFileSync } from "node:fs";
+import { existsSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
@@ -51,7 +51,8 @@ test.each([
   });
   // npm reads both spellings, and the machine may have set either.
   const capitals = settings.map(([name, value]) => [name.toUpperCase(), value] as const);
-  const env = Object.fromEntries([...settings, ...capitals]);
+  const env = { ...Object.fromEntries([...settings, ...capitals]), ENSEMBLE_REPORT_DIR: cwd };
   const ran = await runCommand(process.execPath, [AUDIT], { cwd, env, allowFailure: true });
   expect(ran).toMatchObject({ exitCode, stdout: expect.stringContaining(text) });
+  expect(existsSync(join(cwd, "audit.json"))).toBe(ran.stdout.includes("SKIPPED"));
 });
