@@ -224,7 +224,7 @@ async function startOn(storage: Storage, context: MemberContext): Promise<Runnin
   followEnsemble(view, { config, sid, election, clients, files, logger });
   const stop = async ({ handsOver = true } = {}): Promise<void> => {
     if (handsOver) await processor.leadership.resign();
-    if (replica.isServing) await processor.dismissClients();
+    if (replica.isServing) await processor.closer.closeAll();
     admin.close();
     context.tls.stop();
     context.sasl?.stop();

@@ -11,13 +11,22 @@ const ANSWER_MS_MAX = 5000;
 const LINGER_MS_MAX = 500;
 
 export class GentleClose {
+  /** Whether the server is stopping, and must open no more sessions. */
+  hasBegun = false;
+  readonly #connections: ReadonlySet<ClientConnection>;
   /** Connections that wait for their answers, with the function that lets them linger. */
   readonly #waiting = new Map<ClientConnection, () => void>();
 
-  /** Resolves when these connections are closed. Only those with a session are touched. */
-  async close(connections: Iterable<ClientConnection>): Promise<void> {
-    const open = [...connections].filter((one) => one.isOpen && !this.#waiting.has(one));
-    await Promise.all(open.map((connection) => this.#close(connection)));
+  constructor(connections: ReadonlySet<ClientConnection>) {
+    this.#connections = connections;
+  }
+
+  /** Resolves when all connections with a session are closed. */
+  async closeAll(): Promise<void> {
+    this.hasBegun = true;
+    const all = [...this.#connections];
+    for (const connection of all) if (connection.isConnecting) connection.destroy();
+    await Promise.all(all.filter(({ isOpen }) => isOpen).map((one) => this.#close(one)));
   }
 
   /** Ends the connections that have all answers. Call it in each turn in which output may leave. */

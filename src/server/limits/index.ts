@@ -3,5 +3,5 @@ export { ConnectionThrottle } from "./connection-throttle.ts";
 export { createNodeLimits } from "./node-limits.ts";
 export { BACKLOG_BYTES_MAX, BACKLOG_BYTES_MIN, OutputLimits } from "./output-limits.ts";
 export { RateLimitedLog } from "./rate-limited-log.ts";
-export { RequestLimits, type LimitedConnection } from "./request-limits.ts";
+export { RequestLimits, shareOfRequests, type LimitedConnection } from "./request-limits.ts";
 export { RequestWait } from "./request-wait.ts";

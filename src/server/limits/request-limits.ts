@@ -9,6 +9,7 @@
 import type { RequestLimitSettings } from "../../config/index.ts";
 import { WireError } from "../../wire/index.ts";
 import { OutputLimits } from "./output-limits.ts";
+import type { Peer } from "../../zab/index.ts";
 
 /** The limit that may change at any time. */
 export interface OutstandingLimit {
@@ -138,4 +139,12 @@ export class RequestLimits {
     const { largeRequestThresholdBytes } = this.settings;
     return largeRequestThresholdBytes >= 0 && bytes > largeRequestThresholdBytes;
   }
+}
+
+/**
+ * Returns how many servers share the limit on requests. A leader and its followers share it, as in
+ * ZooKeeper.
+ */
+export function shareOfRequests({ role, membership }: Pick<Peer, "role" | "membership">): number {
+  return role === "observing" ? 1 : Math.max(1, membership.voters.length - 1);
 }

@@ -23,7 +23,7 @@ import type { WordOutcome } from "../clients/framed-socket.ts";
 import { GentleClose } from "../clients/gentle-close.ts";
 import { withoutCreate2 } from "../clients/multi-stats.ts";
 import type { Feeds } from "../feeds/index.ts";
-import { RequestLimits, type RateLimitedLog } from "../limits/index.ts";
+import { RequestLimits, shareOfRequests, type RateLimitedLog } from "../limits/index.ts";
 import type { ServerMetrics } from "../metrics/index.ts";
 import { ConnectionStatistics } from "../metrics/statistics.ts";
 import type { EventRing } from "../past/index.ts";
@@ -72,8 +72,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
   readonly #options: RequestProcessorOptions;
   readonly #connections = new Set<ClientConnection>();
   readonly #hold = new ClientPause(this.#connections);
-  readonly #closer = new GentleClose();
-  #isStopping = false;
+  readonly closer = new GentleClose(this.#connections);
   readonly #readOnly: ReadOnlyMode;
   #dirty: ClientConnection[] = [];
   #watches = new WatchTable();
@@ -90,7 +89,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     this.limits = new RequestLimits(
       config.requestLimits,
       config.live,
-      () => this.#shareOfRequests(),
+      () => shareOfRequests(this.#replica().peer),
       options.requestBytesMax,
     );
     this.accounts = new Accounts(config.live, clock, options.complaints);
@@ -192,7 +191,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
   connect(connection: ClientConnection, request: ConnectRequest): void {
     const { isReadOnly, lastZxid } = this;
     const state = { isServing: this.#mayServe(), isReadOnly, lastZxid };
-    if (this.#isStopping || !this.#admission.admits(connection, request, state)) {
+    if (this.closer.hasBegun || !this.#admission.admits(connection, request, state)) {
       connection.destroy();
       return;
     }
@@ -311,7 +310,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     this.accounts.keep();
     if (!this.#hold.isKeeping) {
       this.#flushDirty();
-      this.#closer.keep();
+      this.closer.keep();
     }
     this.leadership.keep(this.turnMs());
     this.feeds.flush(this.turnMs());
@@ -331,15 +330,6 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
 
   failed(error: unknown): void {
     this.#options.failed(error);
-  }
-
-  /** Takes no more sessions or requests, and closes the connections when they have all answers. */
-  async dismissClients(): Promise<void> {
-    this.#isStopping = true;
-    for (const connection of this.#connections) {
-      if (connection.isConnecting) connection.destroy();
-    }
-    await this.#closer.close(this.#connections);
   }
 
   close(): void {
@@ -363,15 +353,6 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
 
   #parts(): AttachedParts {
     return assertDefined(this.#attached, "a processor is attached before it is used");
-  }
-
-  /**
-   * Returns how many servers share the limit on requests. A leader and its followers share it, as
-   * in ZooKeeper.
-   */
-  #shareOfRequests(): number {
-    const { role, membership } = this.#replica().peer;
-    return role === "observing" ? 1 : Math.max(1, membership.voters.length - 1);
   }
 
   #changeRole(event: Extract<PeerEvent, { kind: "role" }>): void {

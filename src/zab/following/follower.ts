@@ -290,11 +290,7 @@ export class Follower implements RoleMachine {
       this.#end("Unexpected start of synchronisation");
       return;
     }
-    if (this.#handshake.wantsSnapshot && packet.type !== PacketType.snap) {
-      this.#end("The leader offers no snapshot, and nothing else will do");
-      return;
-    }
-    if (packet.type !== PacketType.diff) this.#end(this.#handshake.refuseCut(packet.zxid));
+    this.#end(this.#handshake.refuseSync(packet));
     if (this.#endReason !== undefined) return;
     this.#phase = "synchronisation";
     this.#progress.begin();

@@ -43,6 +43,7 @@ export class JoinHandshake {
   #history: Pick<Standing, "historyId" | "branch"> = {};
   #takesProgress = false;
   #ackEpochBody: Buffer | undefined;
+  /** Whether only a snapshot will do, because the log could not be cut where this leader wanted. */
   #wantsSnapshot = false;
 
   constructor(context: PeerContext, leader: bigint) {
@@ -68,11 +69,6 @@ export class JoinHandshake {
   /** Whether the leader understands PROGRESS. */
   get takesProgress(): boolean {
     return this.#takesProgress;
-  }
-
-  /** Whether only a snapshot will do, because the log could not be cut where this leader wanted. */
-  get wantsSnapshot(): boolean {
-    return this.#wantsSnapshot;
   }
 
   /**
@@ -158,11 +154,19 @@ export class JoinHandshake {
     return undefined;
   }
 
+  /** Returns the reason if the leader's DIFF, TRUNC or SNAP must be refused. */
+  refuseSync({ type, zxid }: QuorumPacket): string | undefined {
+    if (this.#wantsSnapshot && type !== PacketType.snap) {
+      return "The leader offers no snapshot, and nothing else will do";
+    }
+    return type === PacketType.diff ? undefined : this.#refuseCut(zxid);
+  }
+
   /**
    * Checks the zxid at which the leader wants to cut or replace the history. Returns the reason if
    * that would lose a committed transaction. This needs nothing from the leader.
    */
-  refuseCut(zxid: bigint): string | undefined {
+  #refuseCut(zxid: bigint): string | undefined {
     const { committedZxid, nowMs, timing } = this.#context;
     if (committedZxid === undefined || zxid >= committedZxid) return undefined;
     const reason =
