@@ -26,9 +26,14 @@ export function toldStanding(context: PeerContext): { readonly standing?: Standi
 /**
  * Names the history of a leader, before any learner hears of it.
  *
+ * @param quorum the mask of the voters that choose its epoch.
  * @param voters what the other voters of its quorum have told of their histories.
  */
-export function nameHistory(context: PeerContext, voters: ReadonlyMap<bigint, Standing>): void {
+export function nameHistory(
+  context: PeerContext,
+  quorum: number,
+  voters: ReadonlyMap<bigint, Standing>,
+): void {
   const { volume, newHistoryId, sid } = context;
   if (newHistoryId === undefined || volume.branch?.isSettled === true) return;
   const told = [...voters.values()];
@@ -37,7 +42,12 @@ export function nameHistory(context: PeerContext, voters: ReadonlyMap<bigint, St
   const named = told.find(({ branch }) => branch?.isSettled === true);
   if (origin !== undefined) {
     const others = told.flatMap((one) => newOrigin(one)?.replaces ?? []);
-    const joined = { ...origin, replaces: joinReplaces(...others, ...origin.replaces) };
+    const empty = [...voters].flatMap(([one, { lastZxid }]) => (lastZxid <= 0n ? one : []));
+    const restored = empty.reduce((all, one) => all & ~context.voters.bit(one), quorum);
+    // Only a restored majority is a consent to a loss. Empty disks do not make one.
+    const isConsent = context.voters.isQuorum(restored, "epoch");
+    const replaces = isConsent ? joinReplaces(...others, ...origin.replaces) : [];
+    const joined = { ...origin, replaces };
     const branch = { ...volume.branch, isSettled: false, origin: joined };
     saveVolume(context, { historyId, branch });
   } else if (named?.branch !== undefined) {

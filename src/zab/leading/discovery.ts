@@ -127,8 +127,8 @@ export class Discovery {
     if (this.#epoch !== 0 || !voters.isQuorum(this.#votes, "epoch")) return;
     if (this.isExhausted) return;
     this.#epoch = 1 + this.#acceptedEpochMax;
+    nameHistory(this.#context, this.#votes, this.#standings);
     this.#votes = voters.bit(sid);
-    nameHistory(this.#context, this.#standings);
     acceptEpoch(this.#context, this.#epoch);
   }
 }
