@@ -225,6 +225,8 @@ export interface Lookup {
   readonly link: LinkId;
   readonly zxid: bigint;
   readonly isAnySize: boolean;
+  /** What the learner knows to be committed. A place before it is wanted at any size. */
+  readonly committed?: bigint;
 }
 
 /** Everything that a driver has to do. The arrays belong to the driver once handed out. */

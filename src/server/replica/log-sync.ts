@@ -43,7 +43,8 @@ export class LogSync {
    * Looks up the transactions after `zxid` in the log. Resolves to undefined when the log does not
    * have them, or has too many. Never rejects.
    */
-  async lookUp({ link, zxid, isAnySize }: Lookup, tree: DataTree): Promise<LogPlace | undefined> {
+  async lookUp(lookup: Lookup, tree: DataTree): Promise<LogPlace | undefined> {
+    const { link, zxid, isAnySize, committed = -1n } = lookup;
     const { storage, snapshotSizeFactor: factor } = this.#options;
     if (factor < 0 || this.#isUnusable) return undefined;
     const snapshotBytes = tree.approximateDataBytes + tree.nodeCount * NODE_OVERHEAD_BYTES;
@@ -51,8 +52,9 @@ export class LogSync {
     try {
       const history = await storage.openHistory(zxid);
       if (history === null) return undefined;
+      const isWanted = isAnySize || history.position < committed;
       const isSmall =
-        isAnySize || factor === 0 || (await history.remainingBytes()) <= factor * snapshotBytes;
+        isWanted || factor === 0 || (await history.remainingBytes()) <= factor * snapshotBytes;
       if (!isSmall || !this.#histories.has(link)) {
         await history.close();
         return undefined;

@@ -65,7 +65,7 @@ function planFor(learner: Learner, { history, outbox }: PeerContext): SyncPlan |
   if (!isWorthLookup(history, lastZxid) || logPlace === null) return planSync(history, lastZxid);
   if (logPlace !== "none") return planLogSync(history, lastZxid, logPlace);
   learner.logPlace = "asked";
-  outbox.pending.lookups.push({ link, zxid: lastZxid, isAnySize: wantsLog });
+  outbox.pending.lookups.push({ link, zxid: lastZxid, isAnySize: wantsLog, committed });
   return undefined;
 }
 
