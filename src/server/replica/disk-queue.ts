@@ -29,7 +29,7 @@ export interface DiskQueueHandlers {
 const WAITING_BYTES_MAX = 32 * 1024 * 1024;
 
 export class DiskQueue {
-  /** The newest transaction that this queue has made durable since the state was last replaced. */
+  /** The newest transaction on the disk; undefined while the state is being replaced. */
   durableZxid: bigint | undefined;
   readonly #storage: Storage;
   readonly #handlers: DiskQueueHandlers;
@@ -160,10 +160,13 @@ export class DiskQueue {
         break;
       case "discard":
       case "truncate":
-      case "install-snapshot":
+      case "install-snapshot": {
         this.durableZxid = undefined;
-        this.#handlers.replaced(op.seq, await this.#handlers.replace(op));
+        const end = await this.#handlers.replace(op);
+        this.durableZxid = end.lastZxid;
+        this.#handlers.replaced(op.seq, end);
         break;
+      }
     }
   }
 }

@@ -91,6 +91,7 @@ export class Replica {
     this.#fileChecks = this.#createFileChecks();
     this.#replacement = this.#createReplacement();
     this.#repair = new TreeRepair(options);
+    this.#disk.durableZxid = this.peer.lastZxid;
     this.#commits = new CommitRecord(this.peer, this.#disk, options.storage);
     this.logSync = new LogSync(options);
     this.links = createLinks(this, this.#replacement, options);
