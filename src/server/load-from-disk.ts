@@ -44,7 +44,8 @@ export async function loadFromDisk(storage: Storage, metrics: ServerMetrics, con
   // another ensemble. The removal is durable, because a power failure could bring the file back.
   if (isInitial) await dataFolder.removeInOrder([INITIALISE_NAME]);
   const mayBeginEmpty = load.mayBeginEmpty && !storage.isQuarantined;
-  const { volume, isCut } = await settleVolume(storage, config, { loaded, mayBeginEmpty }, logger);
+  const found = { loaded, mayBeginEmpty, isInitial };
+  const { volume, isCut } = await settleVolume(storage, config, found, logger);
   if (isCut) {
     const shownEpoch = loaded.recovered.acceptedEpoch;
     loaded = { ...(await loadState(storage, load)), shownEpoch };

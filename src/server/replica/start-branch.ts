@@ -19,7 +19,7 @@ const OWN_TYPES: ReadonlySet<number> = new Set([
   OpCode.deleteContainer,
 ]);
 
-interface Start {
+export interface Start {
   readonly storage: Storage;
   readonly config: ServerConfig;
   readonly loaded: LoadedState;
@@ -36,10 +36,10 @@ export function dropOutdated(volume: VolumeRecord, loaded: LoadedState): VolumeR
 
 /** Returns the record for a start as the only voter. */
 export async function beginAlone(volume: VolumeRecord, start: Start): Promise<VolumeRecord> {
-  const { historyId, branch } = volume;
+  const { historyId, branch, committedZxid } = volume;
   if (volume.isIncomplete || branch?.isAlone === true) return volume;
   const { currentEpoch, acceptedEpoch, lastZxid } = start.loaded.recovered;
-  const before = { historyId, branch, currentEpoch, lastZxid };
+  const before = { historyId, branch, currentEpoch, lastZxid, committedZxid };
   const alone = { isSettled: false, ...branch, isAlone: true };
   if (start.loaded.isEmpty || newOrigin(volume) !== undefined) {
     return { ...volume, branch: { ...alone, before } };

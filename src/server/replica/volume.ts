@@ -7,16 +7,18 @@
 import type { Logger } from "../../base/index.ts";
 import type { ServerConfig } from "../../config/index.ts";
 import { StorageError, type Storage } from "../../storage/index.ts";
-import { formatVolumeRecord, plainVolume, type VolumeRecord } from "../../wire/index.ts";
+import { formatHex, formatVolumeRecord, plainVolume, type VolumeRecord } from "../../wire/index.ts";
 import { hasOtherVoters } from "./create-peer.ts";
 import type { LoadedState } from "./load-state.ts";
-import { beginAlone, dropOutdated, takeBackAlone } from "./start-branch.ts";
+import { beginAlone, dropOutdated, takeBackAlone, type Start } from "./start-branch.ts";
 
 /** The result of the recovery. */
 export interface FoundDisk {
   readonly loaded: LoadedState;
   /** Whether an empty disk may count as an empty ensemble. */
   readonly mayBeginEmpty: boolean;
+  /** Whether a person has accepted the files as they are, by the file `initialize`. */
+  readonly isInitial: boolean;
 }
 
 /**
@@ -29,25 +31,27 @@ export interface FoundDisk {
 export async function settleVolume(
   storage: Storage,
   config: ServerConfig,
-  { loaded, mayBeginEmpty }: FoundDisk,
+  found: FoundDisk,
   logger: Logger,
 ): Promise<{ readonly volume: VolumeRecord; readonly isCut: boolean }> {
+  const { loaded, mayBeginEmpty } = found;
   const before = await storage.readVolume();
   let volume = before ?? plainVolume;
   if (config.ensembleId !== null) volume = withId(volume, config.ensembleId, config.dataDir);
   // The record may have outlived the history that it names.
   if (loaded.isEmpty) volume = { ...volume, historyId: undefined, branch: undefined };
-  if ((volume.committedZxid ?? -1n) > loaded.recovered.lastZxid) {
-    volume = { ...volume, committedZxid: undefined };
-  }
   volume = dropOutdated(volume, loaded);
   const start = { storage, config, loaded, logger };
   const former = hasOtherVoters(config) ? await takeBackAlone(volume, start) : undefined;
-  if (former !== undefined)
-    volume = { ...volume, historyId: former.historyId, branch: former.branch };
+  if (former !== undefined) {
+    const { historyId, branch, committedZxid } = former;
+    volume = { ...volume, historyId, branch, committedZxid };
+  }
   const isEmpty = loaded.isEmpty || (former?.lastZxid === 0n && former.currentEpoch === 0);
   if (isEmpty && !mayBeginEmpty) volume = { ...volume, isIncomplete: true };
   if (!hasOtherVoters(config)) volume = await beginAlone(volume, start);
+  const { lastZxid } = former ?? loaded.recovered;
+  if ((volume.committedZxid ?? -1n) > lastZxid) volume = withLoss(volume, found, start);
   if (volume.isIncomplete) {
     logger.warn("This server has no vote until a leader has sent it all data");
   } else if (isEmpty && config.replicated && config.bootstrap === "automatic") {
@@ -60,6 +64,21 @@ export async function settleVolume(
   const isChanged = formatVolumeRecord(volume) !== formatVolumeRecord(before ?? plainVolume);
   if (isChanged) await storage.saveVolume(volume);
   return { volume, isCut: former !== undefined };
+}
+
+/** Takes the vote from a disk that has lost committed transactions, as when logs were deleted. */
+function withLoss(volume: VolumeRecord, found: FoundDisk, start: Start): VolumeRecord {
+  const { config, storage, logger } = start;
+  if (storage.isQuarantined) return volume;
+  if (found.isInitial) return { ...volume, committedZxid: undefined, isIncomplete: false };
+  // Without syncs, a loss of power may shorten the logs of all servers.
+  if (!hasOtherVoters(config) || !config.forceSync) return { ...volume, committedZxid: undefined };
+  logger.error("Committed transactions are missing from the log: were files deleted?", {
+    committedZxid: formatHex(volume.committedZxid ?? 0n),
+    advice:
+      "If most members have lost them, see 'ensemble docs operate/recovery#a-lost-datalogdir'",
+  });
+  return { ...volume, isIncomplete: true };
 }
 
 /** Gives the configured id to a disk that has none. */
