@@ -63,6 +63,7 @@ for part in 1 2; do
     "${vitest[@]}" test/sim/servers/seeds.test.ts
 done
 slice sim-mistakes ENSEMBLE_SEEDS=400 "${vitest[@]}" test/sim/mistakes/seeds.test.ts
+slice sim-mistakes-defects "${vitest[@]}" test/sim/mistakes/mutations.test.ts
 slice sim-rare-faults "${vitest[@]}" test/sim/servers/rare-faults.test.ts
 slice sim-defects "${vitest[@]}" test/sim/servers/mutations.test.ts
 slice power-cuts "${vitest[@]}" test/sim/power-cuts/*.test.ts

@@ -1,7 +1,7 @@
 /** Carries out the steps that `status` and the commands advise, word for word. */
 import type { Status } from "../../../src/diagnose/status/status-result.ts";
 import { Violation } from "../violation.ts";
-import { linesOf, type Member } from "./member.ts";
+import { HOME, linesOf, type Member } from "./member.ts";
 import type { Site } from "./site.ts";
 
 const STEPS_MAX = 12;
@@ -58,10 +58,14 @@ const steps: readonly (readonly [name: string, words: RegExp, action?: Action])[
     /^bring the lost disks back, or stop all servers, and restore a backup .*/u,
     restoreBackup,
   ],
-  ["restart", /^look at .*, because it had other data than a quorum in the last hour/u, restart],
+  [
+    "remove quarantine",
+    /^look at .*, because it had other data than a quorum in the last hour.*remove the folders quarantine/u,
+    removeQuarantine,
+  ],
   [
     "warning",
-    /^there were \d+ new leaders|, because it has moved damaged files aside|, because its digest was wrong/u,
+    /^there were \d+ new leaders|, because it has moved damaged files aside|, because its digest was wrong|: keep its files for a bug report|EnsembleFilesDeleted/u,
   ],
   ["wait", /^wait (?:for|until) /u],
   ["look", /^check (?:that .* reaches|the disk|the network between)|^if the cause stays unclear/u],
@@ -174,6 +178,17 @@ function emptyFolder({ site, named }: Advised): boolean {
     member.release();
   }
   return true;
+}
+
+/** Who removes such a folder has looked at it, and gives up what only it has. */
+function removeQuarantine(advised: Advised): boolean {
+  const { site, named } = advised;
+  const stored = (): string[] => site.members.flatMap((one) => [...one.writesOnDisk("anywhere")]);
+  const before = new Set(stored());
+  for (const { machine } of named) machine.disk.wipe(`${HOME}/quarantine-`);
+  const after = new Set(stored());
+  site.ledger.discard((path) => before.has(path) && !after.has(path));
+  return restart(advised);
 }
 
 function start(advised: Advised): boolean {

@@ -58,6 +58,15 @@ export class Ledger {
     for (const write of this.#open) write.isConsented ||= isMeant(write.path);
   }
 
+  /** Notes that a person has removed the last copies of writes that `status` has reported. */
+  discard(isMeant: (path: string) => boolean): void {
+    for (const write of this.#open) {
+      if (!isMeant(write.path)) continue;
+      this.#stage.count("write reported");
+      this.#open.delete(write);
+    }
+  }
+
   /** Notes the consent of a majority that waits with one restored moment. */
   noteRestores(): void {
     const waiting = this.#members.flatMap(({ facts, volume }) => {

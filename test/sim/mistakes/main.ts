@@ -3,11 +3,14 @@
  *
  *     npm run sim:mistakes -- --seed 42 [--verbose]
  *     npm run sim:mistakes -- --seeds 200 [--from 1]
+ *     npm run sim:mistakes -- --defect NAME [--intact] [--seeds 50]
  *
+ * `--defect` plants one of `defects.ts`, and aims the mistakes at it; `--intact` only aims them.
  * Prints each failure, then how often each mistake, step and clause of the rule has occurred. Exits
  * with 1 if a seed failed.
  */
 import { parseArgs } from "node:util";
+import { defects } from "./defects.ts";
 import { optionsOf } from "./options.ts";
 import { runMistakes, seedsFrom, sumCounts } from "./run-seeds.ts";
 
@@ -16,6 +19,8 @@ const { values } = parseArgs({
     seed: { type: "string" },
     seeds: { type: "string", default: "100" },
     from: { type: "string", default: "1" },
+    defect: { type: "string" },
+    intact: { type: "boolean", default: false },
     verbose: { type: "boolean", default: false },
   },
 });
@@ -26,18 +31,27 @@ if (![first, count].every((number) => Number.isSafeInteger(number) && number > 0
   throw new Error("Expected --seed N, or --seeds N [--from N], with whole numbers");
 }
 
+const defect = defects.find(({ name }) => name === values.defect);
+if (defect?.name !== values.defect) throw new Error(`There is no defect '${values.defect}'`);
+const edits = values.intact ? [] : (defect?.edits ?? []);
+const aim =
+  defect === undefined ? "" : ` --defect ${defect.name}${values.intact ? " --intact" : ""}`;
+
 const results = await runMistakes({
+  edits,
+  override: defect?.override,
+  isFirstEnough: edits.length > 0,
   seeds: seedsFrom(first, count),
   ...(values.verbose && { print: (line: string) => console.log(line) }),
   finished: ({ seed, failure }) => {
     if (failure === undefined) return;
     console.log(`Seed ${seed}: ${values.verbose ? failure.stack : failure.message}`);
-    console.log(`  repeat: npm run sim:mistakes -- --seed ${seed} --verbose`);
-    console.log(`  options: ${JSON.stringify(optionsOf(seed))}`);
+    console.log(`  repeat: npm run sim:mistakes -- --seed ${seed}${aim} --verbose`);
+    console.log(`  options: ${JSON.stringify({ ...optionsOf(seed), ...defect?.override })}`);
   },
 });
 
 const failed = results.filter(({ failure }) => failure !== undefined).length;
 for (const [name, sum] of Object.entries(sumCounts(results))) console.log(`${name}: ${sum}`);
-console.log(`${count - failed} passed, ${failed} failed`);
+console.log(`${results.length - failed} passed, ${failed} failed`);
 process.exitCode = failed === 0 ? 0 : 1;

@@ -125,13 +125,13 @@ export class Member {
   }
 
   /** Stops the server in order, or kills it. It stays down until `release`. */
-  hold(): void {
+  hold(killChance = this.#stage.settings.killChance): void {
     const { machine } = this;
     const stage = this.#stage;
     this.isHeld = true;
     machine.keepDown();
     if (!this.isRunning) return;
-    if (machine.replica === undefined || stage.chance(stage.settings.killChance)) {
+    if (machine.replica === undefined || stage.chance(killChance)) {
       this.crash(false);
       return;
     }

@@ -1,4 +1,5 @@
 /** The mistakes of a careless administrator. */
+import { parseLogNames } from "../../../src/storage/index.ts";
 import { Violation } from "../violation.ts";
 import { HOME, linesOf, type Image, type Member, type Moment } from "./member.ts";
 import type { MistakeName } from "./options.ts";
@@ -8,6 +9,8 @@ import type { Site } from "./site.ts";
 export type Expectation = (site: Site) => void;
 
 type Mistake = (site: Site) => Expectation | undefined;
+
+const FILE_KINDS = ["log.", "snapshot.", "volume.json", "Epoch"];
 
 export const mistakes: Readonly<Record<MistakeName, Mistake>> = {
   alone: startAlone,
@@ -35,7 +38,9 @@ export const mistakes: Readonly<Record<MistakeName, Mistake>> = {
   },
   foreignDisk: (site) => replaceDisks(site, victims(site), () => site.stage.pick(site.foreign)),
   wipe: (site) => replaceDisks(site, victims(site), () => undefined),
+  olderFiles,
   deleteFiles,
+  deleteInUse,
 };
 
 function startAlone(site: Site): Expectation {
@@ -126,34 +131,68 @@ function recover(site: Site): Expectation {
   return othersServe([member]);
 }
 
-function deleteFiles(site: Site): Expectation | undefined {
-  const { stage } = site;
+/** Puts the logs and snapshots of a backup in place by hand, and leaves the other files. */
+function olderFiles(site: Site): Expectation | undefined {
   const chosen = victims(site);
-  const kind = stage.pick(["log.", "snapshot.", "newest log", "any", "volume.json", "Epoch"]);
+  for (const member of chosen) member.hold();
+  for (const member of chosen) {
+    const { disk } = member.machine;
+    const { image } = site.backups.findLast(({ of }) => of === member)!;
+    site.stage.note(member.sid, "ADMIN puts back its logs and snapshots of", image.takenAtMs);
+    site.ledger.byHand(() => {
+      for (const kind of ["log.", "snapshot."]) {
+        disk.wipe(`${HOME}/${kind}`);
+        for (const [path, bytes] of image.files) {
+          if (path.startsWith(`${HOME}/${kind}`)) disk.install(path, bytes);
+        }
+      }
+    }, image);
+  }
+  startAll(site, chosen);
+  return chosen.length === 1 ? othersServe(chosen) : undefined;
+}
+
+function deleteFiles(site: Site): Expectation | undefined {
+  const chosen = victims(site);
+  const kind = site.stage.pick([...FILE_KINDS, "newest log", "any"]);
   for (const member of chosen) member.hold();
   site.ledger.byHand(() => {
     for (const member of chosen) {
-      const { disk } = member.machine;
-      const names = disk.find(HOME) === undefined ? [] : disk.namesIn(HOME);
-      const files = names.filter((name) => disk.find(`${HOME}/${name}`) !== "folder");
-      const logs = files.filter((name) => name.startsWith("log."));
-      const newest = logs.sort((a, b) => a.length - b.length || (a < b ? -1 : 1)).at(-1);
-      const isMeant = (name: string): boolean =>
-        kind === "any"
-          ? stage.chance(0.3)
-          : kind === "newest log"
-            ? name === newest
-            : name.includes(kind);
-      for (const name of files.filter(isMeant)) {
-        stage.note(member.sid, "ADMIN deletes", name);
-        disk.remove(`${HOME}/${name}`);
-        if (name === "volume.json") member.setFacts({ recorded: new Set() });
-      }
-      disk.syncFolder(HOME);
+      if (remove(site, member, kind).includes("volume.json"))
+        member.setFacts({ recorded: new Set() });
     }
   });
   startAll(site, chosen);
   return chosen.length === 1 ? othersServe(chosen) : undefined;
+}
+
+/** Deletes files of servers in service, and restarts them in order. That excuses no loss. */
+function deleteInUse(site: Site): Expectation {
+  const chosen = victims(site).filter(({ machine }) => machine.isServing);
+  const kind = site.stage.pick([...FILE_KINDS, ""]);
+  for (const member of chosen) {
+    member.isHeld = true;
+    remove(site, member, kind);
+  }
+  site.work(1_500);
+  for (const member of chosen) member.hold(0);
+  startAll(site, chosen);
+  return everybodyServes("a running server writes deleted files again");
+}
+
+/** Returns the names of the files that it has deleted. */
+function remove({ stage }: Site, { sid, machine: { disk } }: Member, kind: string): string[] {
+  const all = disk.find(HOME) === undefined ? [] : disk.namesIn(HOME);
+  const files = all.filter((name) => disk.find(`${HOME}/${name}`) !== "folder");
+  const newest = parseLogNames(files).at(-1)?.name;
+  const names = files.filter((name) => {
+    if (kind === "any") return stage.chance(0.3);
+    return kind === "newest log" ? name === newest : name.includes(kind);
+  });
+  stage.note(sid, "ADMIN deletes", ...names);
+  for (const name of names) disk.remove(`${HOME}/${name}`);
+  disk.syncFolder(HOME);
+  return names;
 }
 
 function replaceDisks(
@@ -171,8 +210,10 @@ function replaceDisks(
   return chosen.length === 1 ? othersServe(chosen) : undefined;
 }
 
-/** Returns one, some or all members. */
+/** Returns one, some or all members, or all but the one that is away. */
 function victims({ stage, members }: Site): Member[] {
+  const running = members.filter(({ isHeld }) => !isHeld);
+  if (running.length < members.length && stage.chance(0.5)) return running;
   return stage.some(members, stage.pick([1, stage.between(1, members.length)]));
 }
 

@@ -11,7 +11,9 @@ export type MistakeName =
   | "rollBack"
   | "foreignDisk"
   | "wipe"
-  | "deleteFiles";
+  | "olderFiles"
+  | "deleteFiles"
+  | "deleteInUse";
 
 export interface MistakeOptions {
   readonly voters: number;
@@ -39,6 +41,7 @@ export interface MistakeOptions {
 const ALL: readonly MistakeName[] = [
   ...(["alone", "alone", "restore", "restore", "restore", "undo", "undo", "recover"] as const),
   ...(["copy", "swap", "rollBack", "rollBack", "foreignDisk", "wipe", "deleteFiles"] as const),
+  ...(["olderFiles", "deleteInUse"] as const),
 ];
 
 export function optionsOf(seed: number): MistakeOptions {

@@ -2,6 +2,8 @@
 import { expect, test } from "vitest";
 import { numberIn } from "../../support/number-in.ts";
 import { blocksOfSeeds } from "../blocks-of-seeds.ts";
+import { edited } from "../machine/substitution.ts";
+import { defects } from "./defects.ts";
 import { runMistakes, seedsFrom, sumCounts } from "./run-seeds.ts";
 
 const size = Math.min(numberIn("ENSEMBLE_SEEDS", 4), 40);
@@ -23,3 +25,9 @@ for (const first of blocksOfSeeds(size)) {
     expect(counts["write unknowable"] ?? 0).toBeLessThan((counts["write served"] ?? 0) / 8);
   });
 }
+
+test("each planted defect can be applied to the current source", () => {
+  for (const { name, edits } of defects) {
+    for (const { file } of edits) expect(() => edited(file, edits), name).not.toThrow();
+  }
+});

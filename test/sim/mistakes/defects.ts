@@ -1,0 +1,153 @@
+/** A defect for each guard of decision 0032, with the mistakes that need that guard. */
+import type { Edit } from "../machine/substitution.ts";
+import type { MistakeName, MistakeOptions } from "./options.ts";
+
+export interface Defect {
+  readonly name: string;
+  /** The behaviour of the broken server. */
+  readonly defect: string;
+  readonly edits: readonly Edit[];
+  readonly override: Partial<MistakeOptions>;
+}
+
+const compare = "src/zab/branches/compare.ts";
+const naming = "src/zab/branches/naming.ts";
+const otherVoters = "src/zab/branches/other-voters.ts";
+const startBranch = "src/server/replica/start-branch.ts";
+
+function only(...mistakes: MistakeName[]): Partial<MistakeOptions> {
+  return { mistakes, voters: 3, rounds: 4, inRowMax: 1, absenceChance: 0, calmChance: 0 };
+}
+
+function edit(file: string, find: string, replace: string): Edit[] {
+  return [{ file, find, replace }];
+}
+
+/** A majority goes back in time while the third server is stopped. */
+const rolledBack = { ...only("rollBack"), absenceChance: 1, killChance: 0, faultEveryMs: 0 };
+const longLog = { ...rolledBack, commitLogCount: 1, snapCount: 100_000 };
+
+export const defects: readonly Defect[] = [
+  {
+    name: "any-history",
+    defect: "all histories count as one",
+    override: only("alone", "restore"),
+    edits: edit(compare, "a.historyId !== undefined && a.historyId === b.historyId", "true"),
+  },
+  {
+    name: "any-vote",
+    defect: "the votes of another branch count",
+    override: only("restore"),
+    edits: edit(
+      otherVoters,
+      "state }: Heard): boolean {",
+      "state }: Heard): boolean { return true;",
+    ),
+  },
+  {
+    name: "any-moment",
+    defect: "voters that were restored to different moments form a quorum",
+    override: { ...only("restore"), inRowMax: 3 },
+    edits: edit(compare, "return ours.key === theirs.key;", "return true;"),
+  },
+  {
+    name: "restore-unmarked",
+    defect: "a restore begins no branch",
+    override: only("restore"),
+    edits: edit(
+      "src/backup/restore/begin-branch.ts",
+      "branch: { isSettled: false, origin }",
+      "branch: undefined",
+    ),
+  },
+  {
+    name: "alone-unmarked",
+    defect: "a start alone keeps the name of the history",
+    override: only("alone"),
+    edits: edit(startBranch, "{ ...volume, historyId: key,", "{ ...volume,"),
+  },
+  {
+    name: "recovery-unmarked",
+    defect: "a recovery keeps the name of the history",
+    override: only("recover"),
+    edits: edit(naming, "{ ...volume, historyId: name,", "{ ...volume,"),
+  },
+  {
+    name: "alone-writes-cut",
+    defect: "a start alone is taken back although a client has written",
+    override: only("alone"),
+    edits: edit(startBranch, "!OWN_TYPES.has(type)", "type === undefined"),
+  },
+  {
+    name: "alone-stays-out",
+    defect: "a start alone is never taken back",
+    override: only("alone"),
+    edits: edit(startBranch, "if (before === undefined) return undefined;", "return undefined;"),
+  },
+  {
+    name: "no-quorum-replaces",
+    defect: "a server gives way to a branch that no quorum of its voters serves",
+    override: { ...only("recover"), faultEveryMs: 400 },
+    edits: edit(otherVoters, "isServed && isReplaced(own, leader)", "isReplaced(own, leader)"),
+  },
+  {
+    name: "unlisted-replaced",
+    defect: "a server gives way to a restore that has not replaced its history",
+    override: { ...only("restore", "alone"), inRowMax: 3 },
+    edits: edit(compare, "return origin.replaces.includes(own.historyId);", "return true;"),
+  },
+  {
+    name: "never-replaced",
+    defect: "a restored majority does not take the others along",
+    override: only("restore"),
+    edits: edit(compare, "return origin.replaces.includes(own.historyId);", "return false;"),
+  },
+  {
+    name: "latecomer-stays-out",
+    defect: "a restored voter that starts late does not join",
+    override: only("restore"),
+    edits: edit(otherVoters, "isServed && isLatecomer(own, leader)", "false"),
+  },
+  {
+    name: "empty-disks-consent",
+    defect: "one restored voter and an empty disk count as a restored majority",
+    override: { ...only("restore", "wipe"), inRowMax: 3, bootstrap: "automatic" },
+    edits: edit(naming, 'context.voters.isQuorum(restored, "epoch")', "true"),
+  },
+  {
+    name: "rejoin-ignored",
+    defect: "'rejoin' has no effect",
+    override: only("alone"),
+    edits: edit(otherVoters, "context.volume.givesWay === true", "false"),
+  },
+  {
+    name: "commits-cut",
+    defect: "a learner lets its leader cut what is committed",
+    override: rolledBack,
+    edits: edit("src/zab/following/join-handshake.ts", "zxid >= committedZxid", "true"),
+  },
+  {
+    name: "commits-unsaved",
+    defect: "a server does not save at its stop how far its log is committed",
+    override: rolledBack,
+    edits: edit("src/server/replica/replica.ts", "await this.#commits.save();", ""),
+  },
+  {
+    name: "snapshot-hides-cut",
+    defect: "a leader sends a snapshot to a learner whose commits it lacks",
+    override: rolledBack,
+    edits: edit("src/zab/leading/synchronise-learner.ts", "shared < committed", "false"),
+  },
+  {
+    name: "long-log-hides-cut",
+    defect: "a leader does so if its log is too long to send",
+    override: longLog,
+    edits: edit("src/server/replica/log-sync.ts", "history.position < committed", "false"),
+  },
+  {
+    name: "lost-commits-vote",
+    defect: "a server votes although committed transactions are missing from its files",
+    override: { ...only("olderFiles"), killChance: 0 },
+    edits: edit("src/server/replica/volume.ts", "!config.forceSync", "true"),
+  },
+];
