@@ -2,7 +2,7 @@
 import { adviseOnBranches } from "./branches.ts";
 import { isListWhole, isStandalone } from "./conclude.ts";
 import { adviseOnRoom } from "./data-room.ts";
-import { reportOf, type Observation } from "./gather-status.ts";
+import { isIncomplete, reportOf, type Observation } from "./gather-status.ts";
 import { stepForAlert } from "./member-alerts.ts";
 import { isFault, isTurnedAway, needsChoice, rankOf, stepFor, type Problem } from "./problems.ts";
 import type { MemberStatus, Status } from "./status-result.ts";
@@ -68,19 +68,19 @@ function adviseOnMembers({ members }: Known, areOthersUnknown: boolean): string[
 }
 
 /** Names the whole disk with the most data, because `recover` refuses all that are not whole. */
-function adviseOnLostDisks(members: readonly MemberStatus[], { probes }: Observation): string[] {
-  const waiting = members.flatMap((member, index) =>
-    member.problem === "tooFewWholeDisks" ? { member, report: reportOf(probes[index]) } : [],
-  );
-  const endOf = ({ report }: (typeof waiting)[number]): bigint => report?.standing?.lastZxid ?? 0n;
-  const isLost = ({ code }: { readonly code: string }): boolean =>
-    code === "incomplete-disk" || code === "resyncing-after-damage";
-  const [survivor] = waiting
-    .filter(({ report }) => report?.causes.some(isLost) !== true)
-    .sort((left, right) => Number(endOf(right) - endOf(left)));
-  if (survivor !== undefined) return [stepFor("tooFewWholeDisks", nameOf(survivor.member))];
-  if (waiting.length < members.length) return [];
-  return ["bring the lost disks back, or stop all servers, and restore a backup on each voter"];
+function adviseOnLostDisks(members: readonly MemberStatus[], observation: Observation): string[] {
+  const { probes } = observation;
+  if (isListWhole(observation) && probes.length > 0 && probes.every(isIncomplete)) {
+    return ["bring the lost disks back, or stop all servers, and restore a backup on each voter"];
+  }
+  const endOf = (index: number): bigint => reportOf(probes[index])?.standing?.lastZxid ?? 0n;
+  return [...members.entries()]
+    .filter(
+      ([index, { problem }]) => problem === "tooFewWholeDisks" && !isIncomplete(probes[index]!),
+    )
+    .sort(([left], [right]) => Number(endOf(right) - endOf(left)))
+    .slice(0, 1)
+    .map(([, member]) => stepFor("tooFewWholeDisks", nameOf(member)));
 }
 
 /** Returns a sentence for each kind of gap in the table. */

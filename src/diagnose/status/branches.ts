@@ -1,7 +1,7 @@
 /** Finds the members that have another history, and words the choice between the two. No I/O. */
 import { formatHex, type Standing } from "../../wire/index.ts";
 import { mayFollow, mayVoteTogether, newOrigin } from "../../zab/index.ts";
-import { leaderOf, reportOf, type Observation, type Probe } from "./gather-status.ts";
+import { isIncomplete, leaderOf, reportOf, type Observation, type Probe } from "./gather-status.ts";
 
 /** Members of one history, by the names that steps use. */
 interface Side {
@@ -35,8 +35,10 @@ export function adviseOnBranches(
   odd: ReadonlyMap<Probe, string>,
   { probes }: Observation,
 ): string[] {
-  const sides = groupByHistory(odd);
   const leader = leaderOf(probes);
+  // An incomplete disk cannot be kept.
+  const whole = new Map([...odd].filter(([probe]) => !isIncomplete(probe)));
+  const sides = groupByHistory(leader === undefined ? whole : odd);
   if (leader === undefined) {
     const keep = (side: Side): string => `to keep ${describe(side)}: ${stepToKeep(side)}`;
     return sides.map((side, index) => `${index === 0 ? "" : "or, "}${keep(side)}`);

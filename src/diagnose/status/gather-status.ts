@@ -116,6 +116,12 @@ export function leaderOf(probes: readonly Probe[]): Probe | undefined {
     )[0];
 }
 
+/** Whether a member's disk has no vote, and is no survivor for `recover`. */
+export function isIncomplete(probe: Probe): boolean {
+  const codes = ["incomplete-disk", "resyncing-after-damage"];
+  return reportOf(probe)?.causes.some(({ code }) => codes.includes(code)) === true;
+}
+
 /** Whether a member was started without the voters of its disk, and still has none. */
 export function hasLeftVoters(probe: Probe): boolean {
   const branch = reportOf(probe)?.standing?.branch;
