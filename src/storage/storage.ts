@@ -395,14 +395,16 @@ export class Storage {
    * Opens the history in the log, at the newest transaction up to `zxid`. Returns null when the log
    * does not reach back that far. `purge` keeps the log files that the history needs until it is
    * closed.
+   * @param isWhole whether the caller knows that the log has all after `zxid`, also before the
+   *   snapshot that the server has started from.
    * @throws StorageError
    */
-  openHistory(zxid: bigint): Promise<LogHistory | null> {
+  openHistory(zxid: bigint, isWhole = false): Promise<LogHistory | null> {
     const generation = this.#generation;
     const source = {
       folder: this.#folders.logs,
       endOf: (file: string): number | null => this.#log.endOf(file),
-      floor: this.#retention.floor,
+      floor: isWhole ? zxid : this.#retention.floor,
       isReplaced: (): boolean => this.#generation !== generation,
       closed: this.#retention.hold(zxid),
     };

@@ -5,7 +5,7 @@
 import { randomUUID } from "node:crypto";
 import type { Logger } from "../../base/index.ts";
 import type { ServerConfig } from "../../config/index.ts";
-import { StorageError, type Storage } from "../../storage/index.ts";
+import { StorageError, isDamage, type Storage } from "../../storage/index.ts";
 import { OpCode, decodeTxn, effectiveParts, formatHex } from "../../wire/index.ts";
 import type { BranchOrigin, Standing, VolumeRecord } from "../../wire/index.ts";
 import { newOrigin } from "../../zab/index.ts";
@@ -71,7 +71,8 @@ export async function takeBackAlone(
     if (!(await hasNoWrites(storage, before.lastZxid, lastZxid))) return undefined;
     await storage.truncate(before.lastZxid);
   } catch (error) {
-    if (error instanceof StorageError && error.code === "missing-snapshot") return undefined;
+    const isPurged = error instanceof StorageError && error.code === "missing-snapshot";
+    if (isPurged || isDamage(error)) return undefined;
     throw error;
   }
   await storage.saveCurrentEpoch(before.currentEpoch);
@@ -99,7 +100,8 @@ async function hadOtherVoters({ branch }: VolumeRecord, start: Start): Promise<b
 /** Whether the log has all transactions after `from` up to `to`, and no write of a client. */
 async function hasNoWrites(storage: Storage, from: bigint, to: bigint): Promise<boolean> {
   if (to <= from) return to === from;
-  const log = await storage.openHistory(from);
+  // A purge keeps the logs after each snapshot that it keeps, and the cut needs one up to `from`.
+  const log = await storage.openHistory(from, true);
   if (log === null) return false;
   try {
     if (log.position !== from) return false;
