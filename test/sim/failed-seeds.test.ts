@@ -7,6 +7,7 @@
  */
 import { beforeAll, describe, expect, test } from "vitest";
 import { runSimulation as runArchives } from "./archives/simulation.ts";
+import { runMistakes } from "./mistakes/run-seeds.ts";
 import { runSimulation as runOperator } from "./operator/simulation.ts";
 import { newVoterAhead } from "./servers/mutations/circumstances.ts";
 import type { SimOptions } from "./servers/options.ts";
@@ -43,6 +44,11 @@ const AIMED: readonly (readonly [...Row, override: Partial<SimOptions>])[] = [
   [9, "a server crashed when one turn introduced and elected a leader", slowTurns],
   [38, "a server crashed when one turn introduced and elected a leader", slowTurns],
   [40, "a server crashed when one turn introduced and elected a leader", newVoterAhead],
+];
+
+const MISTAKES: readonly Row[] = [
+  [112, "a snapshot kept a start alone from being taken back"],
+  [159, "status advised a recovery from an incomplete disk"],
 ];
 
 const CORE: readonly Row[] = [
@@ -95,6 +101,12 @@ describe("whole servers under aimed faults", () => {
     const results = await runSeeds({ seeds: [seed], override });
     expect(results.map(({ failure }) => failure)).toEqual([undefined]);
   });
+});
+
+test("npm run sim:mistakes -- --seed N", async () => {
+  const results = await runMistakes({ seeds: MISTAKES.map(([seed]) => seed) });
+  expect(results.filter(({ failure }) => failure !== undefined)).toEqual([]);
+  expect(results).toHaveLength(MISTAKES.length);
 });
 
 describe("npm run sim:core --", () => {

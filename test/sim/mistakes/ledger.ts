@@ -6,14 +6,15 @@
  * - `kept`: `status` is not WELL, and a disk has it, in use or set aside, or
  * - `reported`: a mistake has destroyed its last copy, and `status` is not WELL, or
  * - `unknowable`: after a change of disks by hand, a quorum lacks it and has no sign of that, and
- *   no other server knows it to be committed.
+ *   no other server knows it to be committed, or
+ * - `purged`: one does, but the log of that quorum's leader no longer reaches back to it.
  */
 import { newOrigin } from "../../../src/zab/index.ts";
 import { Violation } from "../violation.ts";
 import { writesOf, type Image, type Member } from "./member.ts";
 import type { Stage } from "./stage.ts";
 
-type Clause = "served" | "consented" | "kept" | "reported" | "unknowable";
+type Clause = "served" | "consented" | "kept" | "reported" | "unknowable" | "purged";
 
 interface Write {
   readonly path: string;
@@ -25,6 +26,8 @@ interface Write {
   isDestroyed?: boolean;
   /** Whether a quorum could then elect a leader without it, by the rules of Zab. */
   isExposed?: boolean;
+  /** Whether a leader has then searched its log in vain for a learner that had it. */
+  isBeyondLog?: boolean;
   /** The clauses that have applied to it. */
   readonly clauses: Set<Clause>;
 }
@@ -65,6 +68,12 @@ export class Ledger {
       this.#stage.count("write reported");
       this.#open.delete(write);
     }
+  }
+
+  /** Notes that a leader's log does not reach back to the end of a learner's. */
+  noteShortLog(zxid: bigint): void {
+    for (const write of this.#open)
+      write.isBeyondLog ||= write.isExposed === true && write.zxid <= zxid;
   }
 
   /** Notes the consent of a majority that waits with one restored moment. */
@@ -122,7 +131,12 @@ export class Ledger {
       write.clauses.add(clause);
       if (clause === "reported" || (isWell && clause !== "served")) this.#open.delete(write);
       else if (isWell)
-        write.isConsented = write.isHarmed = write.isDestroyed = write.isExposed = false;
+        write.isConsented =
+          write.isHarmed =
+          write.isDestroyed =
+          write.isExposed =
+          write.isBeyondLog =
+            false;
     }
     if (leader !== undefined && this.#isForked) this.#forkedUntilMs = this.#stage.scheduler.nowMs;
     for (const member of members) member.noteServed();
@@ -140,6 +154,7 @@ export class Ledger {
     if (!isWell && isDestroyed === true) return "reported";
     const isWitness = ({ known }: Member): boolean => known.has(path) && isDestroyed !== true;
     if (isExposed === true && !this.#members.some(isWitness)) return "unknowable";
+    if (write.isBeyondLog === true) return "purged";
     const rule = isConsented === true ? "what is given up is set aside" : "writes are kept";
     const where = isStored ? "only a disk has it" : "no disk has it";
     const state = isWell ? "WELL" : "not WELL";

@@ -50,6 +50,7 @@ function startAlone(site: Site): Expectation {
   const takesWrites = stage.chance(0.5);
   member.hold();
   stage.note(member.sid, `ADMIN starts it alone, ${takesWrites ? "with" : "without"} writes`);
+  const snapshots = member.historyFiles.filter((path) => path.includes("snapshot."));
   member.takesWrites = takesWrites;
   member.configure(stage.chance(0.5) ? [] : linesOf([member]));
   member.release();
@@ -60,8 +61,9 @@ function startAlone(site: Site): Expectation {
   member.hold();
   member.configure(lines);
   member.takesWrites = true;
+  const isPurged = !member.historyFiles.some((path) => snapshots.includes(path));
   member.release();
-  if (takesWrites) return othersServe([member]);
+  if (takesWrites || isPurged) return othersServe([member]);
   return everybodyServes("a server that ran alone without a write rejoins");
 }
 

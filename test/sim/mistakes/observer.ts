@@ -1,19 +1,28 @@
-/** Tells each machine which replica has started on it. */
+/** Tells each machine which replica has started on it, and the ledger which logs were too short. */
 import { Replica } from "../../../src/server/replica/replica.ts";
+import { Storage } from "../../../src/storage/index.ts";
 import { runningProcess } from "../machine/process.ts";
-import type { Server } from "../servers/world.ts";
+import type { Ledger } from "./ledger.ts";
+import type { Member } from "./member.ts";
 
-let servers: readonly Server[] = [];
+let run: { readonly members: readonly Member[]; readonly ledger: Ledger } | undefined;
 
-export function observe(machines: readonly Server[]): void {
-  servers = machines;
+export function observe(site: typeof run): void {
+  run = site;
 }
 
 /** To be called once per thread. */
 export function installObserver(): void {
   const start = Reflect.get(Replica.prototype, "start");
   Replica.prototype.start = function (this: Replica, election): void {
-    servers.find(({ process }) => process === runningProcess())?.takesPart(this);
+    const here = run?.members.find(({ machine }) => machine.process === runningProcess());
+    here?.machine.takesPart(this);
     start.call(this, election);
+  };
+  const openHistory = Reflect.get(Storage.prototype, "openHistory");
+  Storage.prototype.openHistory = async function (this: Storage, zxid, isWhole) {
+    const history = await openHistory.call(this, zxid, isWhole);
+    if (history === null) run?.ledger.noteShortLog(zxid);
+    return history;
   };
 }

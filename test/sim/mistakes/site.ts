@@ -37,7 +37,7 @@ export class Site {
     this.ledger = new Ledger(stage, this.members);
     this.commands = new Commands(stage, this.members, this.ledger);
     this.writers = new Writers(stage, this.members, this.ledger);
-    observe(this.members.map(({ machine }) => machine));
+    observe(this);
     stage.excuses = (sid, error) => this.#excuses(this.member(sid), error);
     if (stage.settings.faultEveryMs > 0) this.#planFault();
   }
