@@ -12,7 +12,7 @@ export { createBase, runArchiver, type ArchiverEvent } from "./archiver/archiver
 export { createSource } from "./archiver/create-source.ts";
 export type { EnsembleSource } from "./archiver/ensemble-source.ts";
 export type { ArchiverOptions } from "./archiver/join-history.ts";
-export { findOrigin } from "./archiver/prove-history.ts";
+export { findOrigin } from "./archive/find-origin.ts";
 export type { QuorumDialler } from "./archiver/quorum-way.ts";
 export { BackupError } from "./backup-error.ts";
 export { awaitMoment, isLasting } from "./moments/await-moment.ts";

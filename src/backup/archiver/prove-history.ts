@@ -7,15 +7,14 @@ import { formatHex, zxidCounter, zxidEpoch } from "../../wire/index.ts";
 import { UnusableObject } from "../archive/archive-reader.ts";
 import { latestTimeUpTo, type Archive } from "../archive/archive.ts";
 import { describeFork, findFork } from "../archive/find-fork.ts";
+import { findOrigin } from "../archive/find-origin.ts";
 import { momentOfTxn } from "../archive/log-content.ts";
-import { UNKNOWN_ORIGIN, hasOtherId, hasOtherMembers, readOriginNote } from "../archive/origin.ts";
-import type { Origin } from "../archive/origin.ts";
+import { hasOtherId, hasOtherMembers, type Origin } from "../archive/origin.ts";
 import { visitNodes } from "../archive/read-base.ts";
 import { findKnownMoments, hasLeaderTime, usableBases } from "../archive/restorable-moments.ts";
 import { StampReader, type EarlierSnapshot } from "../archive/stamps.ts";
 import { BackupError } from "../backup-error.ts";
 import { spellMoment, type Moment } from "../names/moment.ts";
-import { originName } from "../names/object-names-format.ts";
 import type { ArchiveStore } from "../stores/store.ts";
 import type { Leader, OpenTail } from "./ensemble-source.ts";
 
@@ -35,15 +34,6 @@ const RESTORE_EPOCHS = 1000;
 
 /** A follower that feeds an archiver may lag. It has the time between so many PINGs to catch up. */
 const PINGS_MAX = 2;
-
-/** Returns the servers that last wrote to a history, as far as it tells. */
-export async function findOrigin(store: ArchiveStore, archive: Archive): Promise<Origin> {
-  const [note, base] = [archive.notes.at(-1), archive.bases.findLast((each) => each.lineage)];
-  const isNewer = note !== undefined && note.zxid >= (base?.exactFrom ?? 0n);
-  const noted = isNewer ? await readOriginNote(store, note.name) : null;
-  const known = noted ?? base?.lineage?.origin;
-  return known ?? (await readOriginNote(store, originName(archive.ensemble))) ?? UNKNOWN_ORIGIN;
-}
 
 /** Returns null if the folder tells no moment. */
 export async function readCandidate(

@@ -9,7 +9,7 @@ import { visitNodes } from "../archive/read-base.ts";
 import { readTransactions } from "../archive/read-history.ts";
 import { chainFrom, findKnownEnd, usableBases } from "../archive/restorable-moments.ts";
 import { StampReader, shareStamps, type Stamps } from "../archive/stamps.ts";
-import { findOrigin } from "../archiver/prove-history.ts";
+import { findOrigin } from "../archive/find-origin.ts";
 import { rebuildMoment } from "../moments/read-moment.ts";
 import { describeDamage } from "../moments/refuse-moment.ts";
 import type { Moment } from "../names/moment.ts";

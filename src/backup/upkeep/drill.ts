@@ -9,7 +9,7 @@ import { latestTimeUpTo, type Archive } from "../archive/archive.ts";
 import { BaseWriter } from "../archive/base-writer.ts";
 import type { Manifest } from "../archive/manifest-format.ts";
 import { chainFrom } from "../archive/restorable-moments.ts";
-import { findOrigin } from "../archiver/prove-history.ts";
+import { findOrigin } from "../archive/find-origin.ts";
 import { rebuildMoment } from "../moments/read-moment.ts";
 import type { Rebuilt } from "../moments/rebuild-tree.ts";
 import { parseVerifiedName, verifiedName } from "../names/object-names-format.ts";
