@@ -59,7 +59,10 @@ async function putSecret(name: string, files: Record<string, Buffer | string>): 
   const metadata = { name, namespace: NAMESPACE };
   await apply({ apiVersion: "v1", kind: "Secret", metadata, data: Object.fromEntries(entries) });
   // A kubelet updates the files of a pod that has changed. Otherwise it takes over a minute.
-  await kubectl(`annotate pods --all --overwrite -n ${NAMESPACE} example.com/look=${Date.now()}`);
+  const line = `annotate pods --all --overwrite -n ${NAMESPACE} example.com/look=${Date.now()}`;
+  const { stderr } = await run("kubectl", line.split(" "));
+  // A pod may end after kubectl has listed it, and then needs no files.
+  expect(stderr.replaceAll(/^Error from server \(NotFound\): pods .*\n/gmu, "")).toBe("");
 }
 
 /** Adds the keys of these pods to the keytab in the Secret. */
