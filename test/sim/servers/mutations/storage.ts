@@ -104,10 +104,8 @@ export const storageMutations: readonly Mutation[] = [
       },
       {
         file: replica,
-        find: "    if (!this.peer.isServing) return;\n    // Wall clocks",
-        replace:
-          "    this.#snapshots.applied(this.tree, end - start);\n" +
-          "    if (!this.peer.isServing) return;\n    // Wall clocks",
+        find: "      this.#snapshots.logged(1, end - start);",
+        replace: "      this.#snapshots.applied(this.tree, end - start);",
       },
     ],
   },
