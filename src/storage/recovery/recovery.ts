@@ -112,6 +112,7 @@ async function recover(
 ): Promise<RecoveredHistory> {
   const start = await loadSnapshot(source, target);
   const files = await listLogs(source.logFolder);
+  if (start.zxid < 0n && files.length > 0 && !source.trustEmpty) await refuseDamaged(source);
   const replay = new Replay(source, target, { start, recent });
   const from = indexOfFileWith(files, start.zxid + 1n);
   let tail: { name: string; scan: LogScan } | null = null;
@@ -157,6 +158,14 @@ async function recover(
     await source.logFolder.cut(tail.name, tail.scan.endOffset);
   }
   return history;
+}
+
+/** A running server renames a snapshot that has changed, and may end before it has a new one. */
+async function refuseDamaged({ snapshots }: RecoverySource): Promise<void> {
+  const file = await snapshots.findDamaged();
+  if (file === undefined) return;
+  const message = `Cannot recover: the snapshot '${file}' is damaged, and there is no other`;
+  throw new StorageError("corrupt-snapshot", message, { file });
 }
 
 /** The snapshot that recovery starts from. */

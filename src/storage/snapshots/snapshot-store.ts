@@ -88,6 +88,12 @@ export class SnapshotStore {
     return parseSnapshotNames(await this.#folder.names());
   }
 
+  /** Returns the path of a snapshot that was renamed because it is damaged. */
+  async findDamaged(): Promise<string | undefined> {
+    const name = (await this.#folder.names()).find((one) => one.startsWith("damaged-snapshot."));
+    return name === undefined ? undefined : this.#folder.fileOf(name);
+  }
+
   fileOf(snapshot: SnapshotFile): string {
     return this.#folder.fileOf(snapshot.name);
   }
