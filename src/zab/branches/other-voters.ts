@@ -75,9 +75,9 @@ export class OtherVoters {
     const leader = this.otherLeader?.standing;
     if (leader === undefined) return false;
     const own = standingOf(context);
-    const isServed =
-      leader.branch?.isSettled === true &&
-      this.#isQuorum(({ standing }) => standing.historyId === leader.historyId, false);
+    const serves = ({ standing, state }: Heard): boolean =>
+      standing.historyId === leader.historyId && state !== PeerState.observing;
+    const isServed = leader.branch?.isSettled === true && this.#isQuorum(serves, false);
     if (isServed && isLatecomer(own, leader)) joinLate(context, leader);
     else if (isServed && isReplaced(own, leader)) {
       giveWay(context, `A quorum has replaced it by a ${leader.branch.origin?.cause ?? "branch"}`);
