@@ -73,11 +73,10 @@ function adviseOnLostDisks(members: readonly MemberStatus[], observation: Observ
   if (isListWhole(observation) && probes.length > 0 && probes.every(isIncomplete)) {
     return ["bring the lost disks back, or stop all servers, and restore a backup on each voter"];
   }
+  if (members.every(({ problem }) => problem !== "tooFewWholeDisks")) return [];
   const endOf = (index: number): bigint => reportOf(probes[index])?.standing?.lastZxid ?? 0n;
   return [...members.entries()]
-    .filter(
-      ([index, { problem }]) => problem === "tooFewWholeDisks" && !isIncomplete(probes[index]!),
-    )
+    .filter(([index]) => reportOf(probes[index]) !== undefined && !isIncomplete(probes[index]!))
     .sort(([left], [right]) => Number(endOf(right) - endOf(left)))
     .slice(0, 1)
     .map(([, member]) => stepFor("tooFewWholeDisks", nameOf(member)));

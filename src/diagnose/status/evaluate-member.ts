@@ -3,6 +3,7 @@ import { numberOf, type ServerReport } from "../../admin/index.ts";
 import { describeHistory, isOnOtherBranch } from "./branches.ts";
 import {
   hasLeftVoters,
+  lacksOthers,
   leaderOf,
   reportOf,
   type Probe,
@@ -63,11 +64,13 @@ function evaluateReport(probe: Probe, report: ServerReport, observation: Observa
   if (cause?.problem !== "wrongEnsemble" && isForeign(probe, observation)) {
     return out("otherEnsemble");
   }
+  if (cause?.problem === "incompleteDisk" && isShutOut(report, probes)) return out("wrongEnsemble");
   const { id } = probe.member;
   const isListed = [...(config?.servers.keys() ?? [])].some((sid) => Number(sid) === id);
   if (config !== null && id !== null && !isListed) return out("notMember");
   const isOdd = cause?.problem !== "wrongEnsemble" && isOnOtherBranch(probe, observation);
   if (isOdd || cause?.problem === "otherBranch") return out("otherBranch", describeHistory(probe));
+  if (hasFormerVoters(report, reportOf(leader))) return out("otherEnsemble");
   if (report.mode === "read-only") return out("readOnly");
   if (cause?.problem === "portTaken" && id !== null && report.id !== id) {
     return out("wrongId", `It has the id ${report.id ?? "none"}. ${cause.message}`);
@@ -91,13 +94,34 @@ function evaluateReport(probe: Probe, report: ServerReport, observation: Observa
 }
 
 function isForeign(probe: Probe, { probes, config }: Observation): boolean {
-  if (probe.member.isForeign === true) return true;
+  if (probe.member.isForeign === true || lacksOthers(probe, probes)) return true;
   const serving = probes.filter((each) => (reportOf(each)?.mode ?? null) !== null);
   const [own, main] = [reportOf(probe), reportOf(leaderOf(probes) ?? serving[0])];
   if (own === undefined || main === undefined) return false;
   if (own.mode === "standalone") return config !== null || own !== main;
   if (own.mode === "leader" && own !== main && hasLeftVoters(probe)) return true;
   return own.ensembleId !== null && main.ensembleId !== null && own.ensembleId !== main.ensembleId;
+}
+
+/** Whether a member waits for a quorum of the voters that a recovery has replaced by its leader. */
+function hasFormerVoters(
+  { mode, config }: ServerReport,
+  leader: ServerReport | undefined,
+): boolean {
+  const branch = leader?.standing?.branch;
+  if (mode !== null || branch?.isAlone !== true || branch.origin?.cause !== "recovery")
+    return false;
+  const voters = [...(config?.servers.values() ?? [])].filter(({ role }) => role === "participant");
+  return voters.some(({ sid }) => Number(sid) !== leader?.id);
+}
+
+/** Whether a follower takes this disk for a foreign one. Its leader may have no identity. */
+function isShutOut({ ensembleId }: ServerReport, probes: readonly Probe[]): boolean {
+  const followers = probes.map(reportOf).filter((other) => other?.mode === "follower");
+  return (
+    ensembleId !== null &&
+    followers.some((other) => (other?.ensembleId ?? ensembleId) !== ensembleId)
+  );
 }
 
 /** Returns whether the leader has a member in sync; null if it does not tell. */

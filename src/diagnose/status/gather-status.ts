@@ -109,11 +109,23 @@ export function leaderOf(probes: readonly Probe[]): Probe | undefined {
   const zxidOf = (probe: Probe): bigint => reportOf(probe)?.zxid ?? 0n;
   return probes
     .filter((probe) => reportOf(probe)?.mode === "leader" && probe.member.isForeign !== true)
+    .filter((probe) => !lacksOthers(probe, probes))
     .sort(
       (left, right) =>
         Number(hasLeftVoters(left)) - Number(hasLeftVoters(right)) ||
         Number(zxidOf(right) - zxidOf(left)),
     )[0];
+}
+
+/** Whether a member's configuration has only its own line, while others count it as one of theirs. */
+export function lacksOthers(probe: Probe, probes: readonly Probe[]): boolean {
+  const own = reportOf(probe)?.config;
+  if (own?.servers.size !== 1) return false;
+  return probes.some((other) => {
+    const config = reportOf(other)?.config;
+    if (!config || config.servers.size === 1 || config.version < own.version) return false;
+    return [...own.servers.keys()].every((sid) => config.servers.has(sid));
+  });
 }
 
 /** Whether a member's disk has no vote, and is no survivor for `recover`. */

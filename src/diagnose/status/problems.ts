@@ -19,7 +19,8 @@ const wordings = {
   ],
   wrongEnsemble: [
     "foreign disk",
-    (who) => `give ${who} its own data folder back, or start it with an empty one`,
+    (who) =>
+      `give ${who} its own data folder back; or, to give up what only this folder has, move it away`,
   ],
   otherBranch: ["other branch", chooseHistory],
   lostWrites: ["has more writes", chooseHistory],
