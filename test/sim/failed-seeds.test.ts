@@ -24,6 +24,7 @@ interface Reaches {
 }
 
 const SERVERS: readonly Row[] = [
+  [76, "a member did not start after its only snapshot was renamed as damaged"],
   [422, "the file 'initialize' came back after a loss of power"],
   [711, "the file 'initialize' came back after a loss of power"],
   [736, "the file 'initialize' came back after a loss of power"],
@@ -49,6 +50,10 @@ const AIMED: readonly (readonly [...Row, override: Partial<SimOptions>])[] = [
 const MISTAKES: readonly Row[] = [
   [112, "a snapshot kept a start alone from being taken back"],
   [159, "status advised a recovery from an incomplete disk"],
+  [188, "status had no step for an incomplete disk with only its own line"],
+  [194, "status advised to wait for a disk that a follower kept out"],
+  [251, "status advised to give the others the one line of a server that ran alone"],
+  [267, "false alarm: a folder that was set aside went with its disk"],
 ];
 
 const CORE: readonly Row[] = [

@@ -48,8 +48,8 @@ const steps: readonly (readonly [name: string, words: RegExp, action?: Action])[
   ],
   [
     "empty folder",
-    /^give .* its own data folder back, or start it with an empty one/u,
-    emptyFolder,
+    /^give .* its own data folder back; or, to give up what only this folder has, move it away/u,
+    giveUpFolder,
   ],
   ["start", /^start .*; if it ends or is still loading its data, its log tells why/u, start],
   ["restart", /^check the network of .*; restart it if it does not step down/u, restart],
@@ -169,6 +169,15 @@ function correctLines({ site, status, named }: Advised): boolean {
     member.release();
   }
   return true;
+}
+
+function giveUpFolder(advised: Advised): boolean {
+  const { site, status, named } = advised;
+  const own = new Set(named.flatMap((member) => [...member.writesOnDisk("anywhere")]));
+  const kept =
+    status.leader === null ? undefined : site.member(status.leader).writesOnDisk("in use");
+  site.ledger.consent((path) => own.has(path) && kept?.has(path) !== true);
+  return emptyFolder(advised);
 }
 
 function emptyFolder({ site, named }: Advised): boolean {

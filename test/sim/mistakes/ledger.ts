@@ -49,7 +49,7 @@ export class Ledger {
   acknowledged(path: string, zxid: bigint, by: Member): void {
     this.#stage.note(by.sid, "acknowledges", path, zxid);
     this.zxids.set(path, zxid);
-    this.#open.add({ path, zxid, isExposed: this.#isForked, clauses: new Set() });
+    this.#open.add({ path, zxid, isExposed: this.isForked, clauses: new Set() });
   }
 
   /** Forgets all writes, because they belong to another ensemble. */
@@ -95,7 +95,9 @@ export class Ledger {
     const before = members.map((member) => member.writesOnDisk("in use"));
     const epoch = Math.max(...members.map(({ acceptedEpoch }) => acceptedEpoch));
     const wasEpochKept = !this.isQuorum(members.filter((one) => one.acceptedEpoch < epoch));
+    const stored = this.#stored();
     change();
+    const left = this.#stored();
     const after = members.map((member) => member.writesOnDisk("in use"));
     const voters = members.filter((member) => this.#mayVote(member));
     const isEpochLost =
@@ -103,7 +105,8 @@ export class Ledger {
     let isForked = isEpochLost || (image?.takenAtMs ?? Infinity) <= this.#forkedUntilMs;
     for (const write of this.#open) {
       const count = (all: Set<string>[]): number => all.filter((it) => it.has(write.path)).length;
-      write.isHarmed ||= count(after) < count(before);
+      write.isHarmed ||=
+        count(after) < count(before) || (stored.has(write.path) && !left.has(write.path));
       if (!write.isHarmed) continue;
       const holders = members.filter((_, index) => after[index]!.has(write.path));
       write.isDestroyed ||= holders.length === 0;
@@ -123,7 +126,7 @@ export class Ledger {
     const members = this.#members;
     const trees = (leader === undefined ? members : [leader]).flatMap(({ tree }) => tree ?? []);
     const served = new Set(trees.flatMap((tree) => [...writesOf(tree)]));
-    const stored = new Set(members.flatMap((member) => [...member.writesOnDisk("anywhere")]));
+    const stored = this.#stored();
     for (const write of this.#open) {
       const isWell = leader !== undefined;
       const clause = served.has(write.path) ? "served" : this.#excuse(write, stored, isWell);
@@ -138,12 +141,17 @@ export class Ledger {
           write.isBeyondLog =
             false;
     }
-    if (leader !== undefined && this.#isForked) this.#forkedUntilMs = this.#stage.scheduler.nowMs;
+    if (leader !== undefined && this.isForked) this.#forkedUntilMs = this.#stage.scheduler.nowMs;
     for (const member of members) member.noteServed();
   }
 
-  get #isForked(): boolean {
+  /** Whether disks that went back in time may have used an epoch a second time. */
+  get isForked(): boolean {
     return this.#forkedUntilMs === Infinity;
+  }
+
+  #stored(): Set<string> {
+    return new Set(this.#members.flatMap((member) => [...member.writesOnDisk("anywhere")]));
   }
 
   #excuse(write: Write, stored: ReadonlySet<string>, isWell: boolean): Clause {

@@ -2,7 +2,7 @@
  * Runs whole servers with a careless administrator from the command line:
  *
  *     npm run sim:mistakes -- --seed 42 [--verbose]
- *     npm run sim:mistakes -- --seeds 200 [--from 1]
+ *     npm run sim:mistakes -- --seeds 200 [--from 1] [--only restore,wipe]
  *     npm run sim:mistakes -- --defect NAME [--intact] [--seeds 50]
  *
  * `--defect` plants one of `defects.ts`, and aims the mistakes at it; `--intact` only aims them.
@@ -11,7 +11,7 @@
  */
 import { parseArgs } from "node:util";
 import { defects } from "./defects.ts";
-import { optionsOf } from "./options.ts";
+import { MISTAKES, optionsOf } from "./options.ts";
 import { runMistakes, seedsFrom, sumCounts } from "./run-seeds.ts";
 
 const { values } = parseArgs({
@@ -19,6 +19,7 @@ const { values } = parseArgs({
     seed: { type: "string" },
     seeds: { type: "string", default: "100" },
     from: { type: "string", default: "1" },
+    only: { type: "string" },
     defect: { type: "string" },
     intact: { type: "boolean", default: false },
     verbose: { type: "boolean", default: false },
@@ -34,12 +35,20 @@ if (![first, count].every((number) => Number.isSafeInteger(number) && number > 0
 const defect = defects.find(({ name }) => name === values.defect);
 if (defect?.name !== values.defect) throw new Error(`There is no defect '${values.defect}'`);
 const edits = values.intact ? [] : (defect?.edits ?? []);
-const aim =
-  defect === undefined ? "" : ` --defect ${defect.name}${values.intact ? " --intact" : ""}`;
+const aim = [
+  ...(values.only === undefined ? [] : [` --only ${values.only}`]),
+  ...(defect === undefined ? [] : [` --defect ${defect.name}`]),
+  ...(values.intact ? [" --intact"] : []),
+].join("");
+
+const only = MISTAKES.filter((name) => values.only?.split(",").includes(name));
+if (values.only !== undefined && only.length === 0)
+  throw new Error(`Expected --only with some of ${[...new Set(MISTAKES)].join(",")}`);
+const override = only.length > 0 ? { mistakes: only, inRowMax: 3, voters: 3 } : defect?.override;
 
 const results = await runMistakes({
   edits,
-  override: defect?.override,
+  override,
   isFirstEnough: edits.length > 0,
   seeds: seedsFrom(first, count),
   ...(values.verbose && { print: (line: string) => console.log(line) }),
@@ -47,7 +56,7 @@ const results = await runMistakes({
     if (failure === undefined) return;
     console.log(`Seed ${seed}: ${values.verbose ? failure.stack : failure.message}`);
     console.log(`  repeat: npm run sim:mistakes -- --seed ${seed}${aim} --verbose`);
-    console.log(`  options: ${JSON.stringify({ ...optionsOf(seed), ...defect?.override })}`);
+    console.log(`  options: ${JSON.stringify({ ...optionsOf(seed), ...override })}`);
   },
 });
 

@@ -38,7 +38,7 @@ export interface MistakeOptions {
   readonly delayMaxMs: number;
 }
 
-const ALL: readonly MistakeName[] = [
+export const MISTAKES: readonly MistakeName[] = [
   ...(["alone", "alone", "restore", "restore", "restore", "undo", "undo", "recover"] as const),
   ...(["copy", "swap", "rollBack", "rollBack", "foreignDisk", "wipe", "deleteFiles"] as const),
   ...(["olderFiles", "deleteInUse"] as const),
@@ -47,11 +47,11 @@ const ALL: readonly MistakeName[] = [
 export function optionsOf(seed: number): MistakeOptions {
   const random = seededRandom(seed ^ 0xad31);
   // Mistakes meet each other more often in a run that has only some kinds.
-  const some = ALL.filter(() => random.next() < 0.35);
+  const some = MISTAKES.filter(() => random.next() < 0.35);
   return {
     voters: pick(random, [3, 3, 3, 5]),
     bootstrap: pick(random, ["automatic", "explicit"]),
-    mistakes: some.length > 0 && random.next() < 0.7 ? some : ALL,
+    mistakes: some.length > 0 && random.next() < 0.7 ? some : MISTAKES,
     rounds: randomInt(random, 2, 5),
     inRowMax: pick(random, [1, 2, 3]),
     faultEveryMs: pick(random, [0, 400, 1_200]),

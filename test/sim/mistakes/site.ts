@@ -93,7 +93,8 @@ export class Site {
         stage.note(0n, `STATUS   ${name} ${role} ${problem}: ${detail}`);
       }
       this.ledger.check(isWell ? this.member(status.leader ?? 1) : undefined);
-      this.#compareTrees(status);
+      // One against one, servers notice other trees only by the next write (decision 0028).
+      if (isWell || !this.ledger.isForked) this.#compareTrees(status);
       return status;
     }
   }
