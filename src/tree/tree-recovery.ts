@@ -2,7 +2,7 @@
  * Builds a tree from a stored history: a snapshot, then transaction after transaction. Each
  * transaction's digest is compared with the tree's. The storage recovers into it.
  */
-import { TxnView, type SnapshotSink } from "../wire/index.ts";
+import { TxnView, type SnapshotSink, zxidCounter } from "../wire/index.ts";
 import { DataTree } from "./data-tree.ts";
 import { DigestCheck } from "./digest-check.ts";
 
@@ -20,6 +20,11 @@ export class TreeRecovery {
    * snapshot's end. So only the last transactions count.
    */
   mismatchCount = 0;
+  /**
+   * Whether these transactions begin with an epoch. Only the digest shows that the end of the
+   * epoch before is missing from the log, because zxids always jump there.
+   */
+  hasGap = false;
   /** Number of transactions replayed from the log. */
   replayedCount = 0;
   replayedBytes = 0;
@@ -74,5 +79,7 @@ export class TreeRecovery {
     this.replayedBytes += end - start;
     const isRight = this.#check.accepts(txn) || this.isSettling;
     this.mismatchCount = isRight ? 0 : this.mismatchCount + 1;
+    if (isRight) this.hasGap = false;
+    else if (this.mismatchCount === 1) this.hasGap = zxidCounter(txn.zxid) === 1;
   }
 }

@@ -1,5 +1,5 @@
 /** No disk overrules a quorum: starts without the other voters, foreign disks, and old ones. */
-import { readFileSync, writeFileSync } from "node:fs";
+import { readFileSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import type { ZooCfg } from "../support/ensemble/member-layout.ts";
@@ -19,6 +19,17 @@ async function rejoin(group: TestEnsemble, id: number): Promise<void> {
   const done = await command("rejoin", group.member(id).zooCfgPath, "--accept-data-loss");
   expect(done).toMatchObject({ exitCode: 0, stderr: "" });
   await group.start("ensemble", id);
+}
+
+/** Recovers from server 3, and starts the others as its observers. */
+async function recoverFrom3(group: TestEnsemble): Promise<void> {
+  const { stdout } = await command("recover", group.member(3).zooCfgPath, "--accept-data-loss");
+  const lines = stdout.match(/^server\..*\n/gmu)!.join("");
+  for (const { zooCfgPath } of group.members.slice(0, 2)) {
+    const kept = readFileSync(zooCfgPath, "utf8").replaceAll(/^server\..*\n/gmu, "");
+    writeFileSync(zooCfgPath, `${kept}standaloneEnabled=false\n${lines}`);
+  }
+  await group.start("ensemble");
 }
 
 test.each([
@@ -89,13 +100,7 @@ test("a recovery from the odd member takes the others along, with their data set
   await runAlone(group, 3, () => write(group, [3], "/alone"));
   await write(group, [1, 2], "/given-up");
   await group.stop([1, 2]);
-  const { stdout } = await command("recover", group.member(3).zooCfgPath, "--accept-data-loss");
-  const lines = stdout.match(/^server\..*\n/gmu)!.join("");
-  for (const { zooCfgPath } of group.members.slice(0, 2)) {
-    const kept = readFileSync(zooCfgPath, "utf8").replaceAll(/^server\..*\n/gmu, "");
-    writeFileSync(zooCfgPath, `${kept}standaloneEnabled=false\n${lines}`);
-  }
-  await group.start("ensemble");
+  await recoverFrom3(group);
   expect(await nodesOn(group, 1)).toEqual(["alone", "before"]);
   expect([1, 2].map((id) => givenUp(group, id).length)).toEqual([1, 1]);
 });
@@ -141,4 +146,50 @@ test("a member keeps committed writes that a rolled-back majority lacks", async 
   await rejoin(group, 3);
   expect(await nodesOn(group, 3)).toEqual(["before", "later"]);
   expect(givenUp(group, 3)).toHaveLength(1);
+});
+
+test("a member that lacks a log between two epochs has no vote", async () => {
+  const group = await startWithData();
+  for (const node of ["/middle", "/last"]) {
+    await group.stop([3, 2, 1]);
+    await group.start("ensemble");
+    await write(group, [3], node);
+  }
+  await group.stop([3, 2, 1]);
+  const logs = readdirSync(homeOf(group, 3)).filter((name) => name.startsWith("log."));
+  rmSync(path.join(homeOf(group, 3), logs.sort()[1]!));
+  await Promise.all([group.startServer(1), group.startServer(3)]);
+  expect((await whenReported(group, 3, "incompleteDisk")).state).toBe("down");
+  await group.start("ensemble", 2);
+  expect(await nodesOn(group, await group.whenLed())).toEqual(["before", "last", "middle"]);
+});
+
+test("a recovered member keeps its writes if its observers vote before it stops", async () => {
+  const group = await startWithData();
+  await group.stop([3, 2, 1]);
+  const former = group.members.map(({ zooCfgPath }) => readFileSync(zooCfgPath, "utf8"));
+  const putBack = (id: number) => writeFileSync(group.member(id).zooCfgPath, former[id - 1]!);
+  await recoverFrom3(group);
+  await group.stop([1, 2]);
+  [1, 2].forEach(putBack);
+  await group.start("ensemble", [1, 2]);
+  await write(group, [3], "/acknowledged");
+  await whenReported(group, 3, "otherEnsemble");
+  await group.stop(3);
+  putBack(3);
+  await group.startServer(3);
+  await whenReported(group, 3, "lostWrites");
+});
+
+test("a restored majority that is told to rejoin does not overrule the third member", async () => {
+  const group = await startWithData();
+  await group.stop([3, 2, 1]);
+  for (const { dataFolder, zooCfgPath } of group.members.slice(0, 2)) {
+    expect((await command("restore", dataFolder, "--into", zooCfgPath)).exitCode).toBe(0);
+    await command("rejoin", zooCfgPath, "--accept-data-loss");
+  }
+  for (const id of group.ids) await group.startServer(id);
+  const { next } = await whenReported(group, 3, "tooFewWholeDisks");
+  expect(next[0]).toMatch(/'ensemble recover zoo.cfg' on server 3/u);
+  expect(givenUp(group, 3)).toEqual([]);
 });

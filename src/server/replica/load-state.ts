@@ -40,6 +40,8 @@ export interface LoadedState {
   /** Number of transactions replayed from the log. */
   readonly replayedCount: number;
   readonly replayedBytes: number;
+  /** Whether transactions seem to be missing before an epoch of the log. */
+  readonly hasGap: boolean;
   /**
    * Whether the tree has parts of later transactions, so that its digest is not right yet. These
    * transactions are all decided.
@@ -70,7 +72,8 @@ export async function loadStateOrQuarantine(
       "corrupt-log",
       storage.isDamaged
         ? "The history was damaged and is in a folder 'quarantine-<n>', and there is no other " +
-            "server to have it from: put it right there, move it back, and remove the file 'quarantined'"
+            "server to have it from: put it right there, move it back, and remove the " +
+            "file 'quarantined'"
         : "The history was given up, and there is no other server to have one from: name the " +
             "other servers, or restore the folder 'version-2/given-up-<n>' with 'ensemble restore'",
     );
@@ -120,7 +123,7 @@ export async function loadState(
   setLongCrc32(crc32);
   const target = new TreeRecovery(options.reads353, isFirst);
   const recovered = await storage.recover(target, options.recentCount, options.recentBytes);
-  const { tree, mismatchCount, replayedCount, replayedBytes, isSettling } = target;
+  const { tree, mismatchCount, replayedCount, replayedBytes, hasGap, isSettling } = target;
   if (mismatchCount > 0) {
     options.logger.error("The recovered tree's digest is not the logged one", {
       zxid: formatHex(recovered.lastZxid),
@@ -129,7 +132,7 @@ export async function loadState(
   }
   const configText = writeConfigNode(tree, options.activeConfig());
   const isEmpty = recovered.snapshotZxid < 0n && recovered.lastZxid === 0n;
-  const state = { tree, replayedCount, replayedBytes, isSettling, isEmpty, configText };
+  const state = { tree, replayedCount, replayedBytes, hasGap, isSettling, isEmpty, configText };
   if (isEmpty && (!options.mayBeginEmpty || storage.isQuarantined)) {
     const uninitialised = { ...recovered, lastZxid: UNINITIALISED_ZXID };
     return { ...state, recovered: uninitialised };

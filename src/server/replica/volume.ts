@@ -51,7 +51,12 @@ export async function settleVolume(
   if (isEmpty && !mayBeginEmpty) volume = { ...volume, isIncomplete: true };
   if (!hasOtherVoters(config)) volume = await beginAlone(volume, start);
   const { lastZxid } = former ?? loaded.recovered;
-  if ((volume.committedZxid ?? -1n) > lastZxid) volume = withLoss(volume, found, start);
+  const hasLoss = loaded.hasGap || (volume.committedZxid ?? -1n) > lastZxid;
+  if (hasLoss) volume = withLoss(volume, found, start);
+  else if (volume.branch?.isAlone === true && hasOtherVoters(config)) {
+    // An only voter has committed all that it has logged.
+    volume = { ...volume, committedZxid: lastZxid };
+  }
   if (volume.isIncomplete) {
     logger.warn("This server has no vote until a leader has sent it all data");
   } else if (isEmpty && config.replicated && config.bootstrap === "automatic") {

@@ -72,6 +72,12 @@ export class OtherVoters {
   /** Gives way to the leader of another branch if a person has decided so; returns whether. */
   giveWay(): boolean {
     const context = this.#context;
+    const isAccepted = context.volume.givesWay === true;
+    // A restore that has not served has nothing to lose, and could otherwise form a quorum.
+    if (isAccepted && newOrigin(context.volume) !== undefined) {
+      giveWay(context);
+      return true;
+    }
     const leader = this.otherLeader?.standing;
     if (leader === undefined) return false;
     const own = standingOf(context);
@@ -81,7 +87,7 @@ export class OtherVoters {
     if (isServed && isLatecomer(own, leader)) joinLate(context, leader);
     else if (isServed && isReplaced(own, leader)) {
       giveWay(context, `A quorum has replaced it by a ${leader.branch.origin?.cause ?? "branch"}`);
-    } else if (context.volume.givesWay === true) giveWay(context);
+    } else if (isAccepted) giveWay(context);
     else return false;
     return true;
   }
