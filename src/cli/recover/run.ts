@@ -37,11 +37,13 @@ function formatWritten(server: string, { file, backup, membership }: Written): s
   return [
     "",
     `Written: ${file}, which was ${backup}`,
-    `Server ${server} is the only voter now, and will lead when it is started. On each other`,
-    "server that still has data, run 'ensemble rejoin zoo.cfg --accept-data-loss'. Then start the",
-    "others with ensemble.bootstrap=explicit, standaloneEnabled=false and these lines, as observers",
-    "at first:",
+    `Server ${server} is the only voter now, and will lead when it is started. On every other`,
+    "server, run 'ensemble rejoin zoo.cfg --accept-data-loss' if it still has data. Then start it",
+    "as an observer, with ensemble.bootstrap=explicit, standaloneEnabled=false and these lines:",
     "",
     ...membership,
+    "",
+    "When all serve, make them voters: by 'reconfig' if that is enabled. Otherwise stop ALL",
+    "servers, put the old configuration back everywhere, and start them.",
   ];
 }

@@ -1,4 +1,4 @@
-/** Runs `ensemble rejoin`. */
+/** Runs `ensemble rejoin`, which prints what the server may give up. */
 import { EnsembleError } from "../../base/index.ts";
 import { rejoinServer, type RejoinReport } from "../../server/index.ts";
 import type { Output } from "../shared/output/output.ts";
@@ -12,13 +12,18 @@ export async function runRejoin(file: string, isAccepted: boolean, output: Outpu
 }
 
 function formatRejoin({ server, dataDir, history, isAccepted }: RejoinReport): string[] {
+  const next = [
+    `Give server ${server} the leader's server.N lines, if they differ, as after a recovery.`,
+    "Then start it, and check it with 'ensemble status'.",
+  ];
   return [
     `server: ${server}`,
     `history: ${history ?? "without a name"}`,
     "",
     "If the leader has another history, this server gives up all writes that only it has. Its",
-    `files move to a folder 'given-up-N' in '${dataDir}/version-2', and it fetches the leader's data.`,
-    "If it can follow the leader as it is, nothing changes.",
-    ...(isAccepted ? ["", `Now start server ${server}, and check it with 'ensemble status'.`] : []),
+    `files move to a folder 'given-up-N' in '${dataDir}/version-2',`,
+    "and it fetches the leader's data. A restore that has not served is given up in any case.",
+    "Otherwise nothing changes if it can follow the leader as it is.",
+    ...(isAccepted ? ["", ...next] : []),
   ];
 }

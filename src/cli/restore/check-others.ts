@@ -19,8 +19,8 @@ export async function warnOfOthers(config: ServerConfig): Promise<string | null>
   return (
     `Other voters of ${config.file} are in service: ${ids.join(", ")}. One lost disk needs no ` +
     "restore: start its server with empty folders, and the leader sends it all data. With " +
-    "restored data that the others lack, an Ensemble server stays out, and a ZooKeeper server " +
-    "can erase their writes"
+    "restored data, an Ensemble server stays out until a majority has it, which then replaces " +
+    "their data. One restored ZooKeeper server can erase their writes"
   );
 }
 

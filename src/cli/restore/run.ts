@@ -142,7 +142,8 @@ const PUT_BACK = "This server has not served since its restore, so its files are
 function warnOfOtherEnsemble(config: ServerConfig, { ensembleId }: RestoreInput): string[] {
   if (config.ensembleId === null || [null, config.ensembleId].includes(ensembleId)) return [];
   return [
-    `This is the data of '${ensembleId}', but ${config.file} has ensemble.id=${config.ensembleId}. ` +
+    `This is the data of '${ensembleId}', but ${config.file} has ` +
+      `ensemble.id=${config.ensembleId}. ` +
       "If that is a mistake, restore the right data before you start the server",
   ];
 }

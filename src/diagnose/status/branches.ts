@@ -3,6 +3,9 @@ import { formatHex, type Standing } from "../../wire/index.ts";
 import { mayFollow, mayVoteTogether, newOrigin } from "../../zab/index.ts";
 import { isIncomplete, leaderOf, reportOf, type Observation, type Probe } from "./gather-status.ts";
 
+const REJOIN = "ensemble rejoin zoo.cfg --accept-data-loss";
+const RECOVER = "ensemble recover zoo.cfg --accept-data-loss";
+
 /** Members of one history, by the names that steps use. */
 interface Side {
   readonly who: string[];
@@ -45,13 +48,21 @@ export function adviseOnBranches(
   }
   const served = standingOf(leader);
   const name = served === null ? "the leader's history" : nameOf(served);
-  const lines = served?.branch?.isAlone === true ? "give it the leader's server.N lines, " : "";
-  return sides.flatMap((side) => [
-    `to keep what is served, ${name}, and give up ${lossOf(side.standing, served, side.who.join(" and "))}: ` +
-      `stop ${side.who.join(" and ")}, run 'ensemble rejoin zoo.cfg --accept-data-loss' there, ${lines}and start it`,
-    `or, to keep ${describe(side)}, and give up ${lossOf(served, side.standing, "the leader")}: ` +
-      stepToKeep(side),
-  ]);
+  return sides.flatMap((side) => {
+    const who = side.who.join(" and ");
+    const hasOtherLines = served?.branch?.isAlone === true || isRecoveredAlone(side.standing);
+    const lines = hasOtherLines ? "give it the leader's server.N lines, " : "";
+    return [
+      `to keep what is served, ${name}, and give up ${lossOf(side.standing, served, who)}: ` +
+        `stop ${who}, run '${REJOIN}' there, ${lines}and start it`,
+      `or, to keep ${describe(side)}, and give up ` +
+        `${lossOf(served, side.standing, "the leader")}: ${stepToKeep(side)}`,
+    ];
+  });
+}
+
+function isRecoveredAlone(standing: Standing | null): boolean {
+  return standing?.branch?.isAlone === true && standing.branch.origin?.cause === "recovery";
 }
 
 function groupByHistory(odd: ReadonlyMap<Probe, string>): Side[] {
@@ -70,12 +81,13 @@ function groupByHistory(odd: ReadonlyMap<Probe, string>): Side[] {
 function stepToKeep({ who: [first = ""], standing }: Side): string {
   const origin = standing === null ? undefined : newOrigin(standing);
   if (origin === undefined) {
-    return `stop all servers, run 'ensemble recover zoo.cfg --accept-data-loss' on ${first}, and follow its steps`;
+    return `stop all servers, run '${RECOVER}' on ${first}, and follow its steps`;
   }
   const restore =
     origin.cause === "undo"
       ? "the 'To undo it' command that the restore has printed there"
-      : `'ensemble restore ARCHIVE --zxid ${formatHex(origin.zxid)} --into zoo.cfg' with the same archive`;
+      : `'ensemble restore ARCHIVE --zxid ${formatHex(origin.zxid)} --into zoo.cfg' ` +
+        "with the same archive";
   return `stop the other voters, run ${restore} on each, and start them`;
 }
 

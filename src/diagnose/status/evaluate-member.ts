@@ -2,7 +2,7 @@
 import { numberOf, type ServerReport } from "../../admin/index.ts";
 import { describeHistory, isOnOtherBranch } from "./branches.ts";
 import {
-  hasLeftVoters,
+  isAlone,
   lacksOthers,
   leaderOf,
   reportOf,
@@ -99,7 +99,11 @@ function isForeign(probe: Probe, { probes, config }: Observation): boolean {
   const [own, main] = [reportOf(probe), reportOf(leaderOf(probes) ?? serving[0])];
   if (own === undefined || main === undefined) return false;
   if (own.mode === "standalone") return config !== null || own !== main;
-  if (own.mode === "leader" && own !== main && hasLeftVoters(probe)) return true;
+  if (own.mode === "leader" && own !== main && isAlone(probe)) {
+    // A recovery that the others have not followed leaves a choice. Otherwise lines are wrong.
+    const isRecovered = own.standing?.branch?.origin?.cause === "recovery";
+    if (!isRecovered || own.historyId === main.historyId) return true;
+  }
   return own.ensembleId !== null && main.ensembleId !== null && own.ensembleId !== main.ensembleId;
 }
 

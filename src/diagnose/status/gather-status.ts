@@ -112,12 +112,11 @@ export function leaderOf(probes: readonly Probe[]): Probe | undefined {
     .filter((probe) => !lacksOthers(probe, probes))
     .sort(
       (left, right) =>
-        Number(hasLeftVoters(left)) - Number(hasLeftVoters(right)) ||
-        Number(zxidOf(right) - zxidOf(left)),
+        Number(isAlone(left)) - Number(isAlone(right)) || Number(zxidOf(right) - zxidOf(left)),
     )[0];
 }
 
-/** Whether a member's configuration has only its own line, while others count it as one of theirs. */
+/** Whether a member's configuration has only its own line, while others count it as theirs. */
 export function lacksOthers(probe: Probe, probes: readonly Probe[]): boolean {
   const own = reportOf(probe)?.config;
   if (own?.servers.size !== 1) return false;
@@ -134,10 +133,9 @@ export function isIncomplete(probe: Probe): boolean {
   return reportOf(probe)?.causes.some(({ code }) => codes.includes(code)) === true;
 }
 
-/** Whether a member was started without the voters of its disk, and still has none. */
-export function hasLeftVoters(probe: Probe): boolean {
-  const branch = reportOf(probe)?.standing?.branch;
-  return branch?.isAlone === true && branch.origin?.cause === "alone";
+/** Whether a member has last served as the only voter. */
+export function isAlone(probe: Probe): boolean {
+  return reportOf(probe)?.standing?.branch?.isAlone === true;
 }
 
 /**

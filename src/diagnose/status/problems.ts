@@ -20,7 +20,8 @@ const wordings = {
   wrongEnsemble: [
     "foreign disk",
     (who) =>
-      `give ${who} its own data folder back; or, to give up what only this folder has, move it away`,
+      `give ${who} its own data folder back; ` +
+      "or, to give up what only this folder has, move it away",
   ],
   otherBranch: ["other branch", chooseHistory],
   lostWrites: ["has more writes", chooseHistory],

@@ -64,6 +64,11 @@ const historyDamaged: Alert = {
   mitigation: [
     { text: "The member does not serve: it needs a leader. Bring the other members back first." },
     {
+      text:
+        "The others got old disks back: the folder may have the only copy of some writes. Save " +
+        "them with `ensemble export / --archive FOLDER`.",
+    },
+    {
       text: "The member serves: check its disk and memory, and then remove the damaged files.",
       machine: ["rm -r $DATA/version-2/quarantine-*"],
       kubernetes: [

@@ -88,8 +88,8 @@ export class Probes {
     return {
       code: "incomplete-disk",
       message:
-        "The disk was empty at the start. The server has no vote until a leader has sent it " +
-        "all data",
+        "The disk was empty at the start, or had lost data. The server has no vote until a " +
+        "leader has sent it all data",
     };
   }
 
@@ -100,7 +100,7 @@ export class Probes {
       code: "too-few-whole-disks",
       message:
         `No quorum can form without the data of servers ${missed.join(", ")}, whose disks were ` +
-        "empty at their start: bring these disks back, or see 'ensemble recover'",
+        "empty or had lost data: bring these disks back, or see 'ensemble recover'",
     };
   }
 
