@@ -44,7 +44,7 @@ export interface ServerReport {
   readonly id: number | null;
   readonly ensembleId: string | null;
   readonly historyId: string | null;
-  /** Its history with the branch, also while it does not serve. Servers tell it from 0.3.0 on. */
+  /** Its history with the branch, also while it does not serve. 0.2.0 does not tell it. */
   readonly standing: Standing | null;
   readonly adminPort: number | null;
   readonly isAdminSecure: boolean;

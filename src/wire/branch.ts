@@ -28,7 +28,7 @@ export interface BranchOrigin {
 export interface Branch {
   /** Whether a quorum has stored the history's name. Only then can it have commits of its own. */
   readonly isSettled: boolean;
-  /** Absent if the history began empty, or before 0.3.0. */
+  /** Absent if the history began empty, or under 0.2.0 or earlier. */
   readonly origin?: BranchOrigin | undefined;
   /** Whether the disk has last served as the only voter. */
   readonly isAlone?: boolean | undefined;

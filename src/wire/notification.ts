@@ -30,7 +30,7 @@ export interface Notification {
   readonly ensembleId?: string | undefined;
   /** Text of a later configuration in the sender's log. Only Ensemble servers send it. */
   readonly proposedConfig?: string | undefined;
-  /** The sender's own history. Only Ensemble servers send it, from 0.3.0 on. */
+  /** The sender's own history. ZooKeeper and 0.2.0 send none. */
   readonly standing?: Standing | undefined;
 }
 

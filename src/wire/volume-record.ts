@@ -35,7 +35,9 @@ export interface VolumeRecord {
   readonly historyId?: string | undefined;
   /** Absent if `historyId` keeps nobody out: up to 0.2.0, and under ZooKeeper leaders. */
   readonly branch?: Branch | undefined;
-  /** A transaction on the disk that is committed, as are all before it. It is saved now and then. */
+  /**
+   * A transaction on the disk that is committed, as are all before it. It is saved now and then.
+   */
   readonly committedZxid?: bigint | undefined;
   /** Whether a person has accepted the loss of this history, if a leader has another. */
   readonly givesWay?: boolean | undefined;

@@ -37,8 +37,9 @@ const QUICK_ANSWER_MS_MAX = 2000;
 const STANDALONE =
   "it is standalone, and has no port for archivers. Give it a line server.1 and " +
   "standaloneEnabled=false, which makes it an ensemble of one, or run this version of Ensemble " +
-  "on its data. 'ensemble restore' and 'ensemble export --archive' also read a copy of its dataDir. " +
-  "If it leads a restored ensemble, it only lacks the list of members: name a follower too";
+  "on its data. 'ensemble restore' and 'ensemble export --archive' also read a copy of its " +
+  "dataDir. If it leads a restored ensemble, it only lacks the list of members: " +
+  "name a follower too";
 
 export function createSource(options: SourceOptions): EnsembleSource {
   return new Source(options);

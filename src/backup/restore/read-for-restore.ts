@@ -21,7 +21,9 @@ import { noteCounters } from "./settle-tree.ts";
 /** All that a restore needs from its source. */
 export interface RestoreInput extends Moment, BranchSource {
   readonly counters: Map<string, number>;
-  /** The `ensemble.id` of the source, or the name in its place; null if the source does not tell. */
+  /**
+   * The `ensemble.id` of the source, or the name in its place; null if the source does not tell.
+   */
   readonly ensembleId: string | null;
   /** What the user must know although the moment was read: one sentence each. */
   readonly warnings: readonly string[];

@@ -76,7 +76,9 @@ export function restoreInto(options: RestoreIntoOptions): Promise<RestoredInto> 
   });
 }
 
-/** Whether `name` is the folder that the last restore has set aside, and nothing has used its data. */
+/**
+ * Whether `name` is the folder that the last restore has set aside, and nothing has used its data.
+ */
 async function canPutBack(
   folders: ServerFolders,
   before: RestoredNote | null,

@@ -1,8 +1,8 @@
 /**
- * Keeps a copy away from its source. The copy of a namespace or of a volume still names the hosts of
- * the source, and a member that dialled them could take a seat there. So a member starts only if its
- * settings and its volume name its own ensemble. The operator can order that a volume becomes that
- * of the copy (`src/operator/plan/copy.ts`).
+ * Keeps a copy away from its source. The copy of a namespace or of a volume still names the hosts
+ * of the source, and a member that dialled them could take a seat there. So a member starts only if
+ * its settings and its volume name its own ensemble. The operator can order that a volume becomes
+ * that of the copy (`src/operator/plan/copy.ts`).
  */
 import { writeFile } from "node:fs/promises";
 import path from "node:path";
@@ -86,8 +86,8 @@ export async function refuseCopy(
 }
 
 /**
- * Makes a copied volume that of member `id`. The data and the roles of the members stay, so a quorum
- * has all that a majority of the copies has. Saving the new identity marks this as done.
+ * Makes a copied volume that of member `id`. The data and the roles of the members stay, so a
+ * quorum has all that a majority of the copies has. Saving the new identity marks this as done.
  */
 export async function takeCopy(
   mounted: Folder,
@@ -113,8 +113,8 @@ export async function takeCopy(
       await saveActiveConfig(folder, formatQuorumConfig(makeQuorumConfig({ servers, version })));
     }
   }
-  // The first leader of the copy names a new history. A volume that was copied later than the others
-  // may have more than that leader, and gives it up.
+  // The first leader of the copy names a new history. A volume that was copied later than the
+  // others may have more than that leader, and gives it up.
   const { isIncomplete } = (await peekVolume(settings)) ?? plainVolume;
   const { ensembleId } = settings;
   await saveVolumeRecord(folder, { ensembleId, isIdSettled: true, isIncomplete, givesWay: true });

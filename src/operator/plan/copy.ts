@@ -30,8 +30,8 @@ export function planCopy(view: EnsembleView): EnsembleStep | null {
 }
 
 /**
- * Returns the `Ensemble` from which this one has its identity, or most of its founders' volumes. Any
- * other copied volume is a stranger in an ensemble with its own data, and stays as it is.
+ * Returns the `Ensemble` from which this one has its identity, or most of its founders' volumes.
+ * Any other copied volume is a stranger in an ensemble with its own data, and stays as it is.
  */
 function findSource({ observed }: EnsembleView): CopySource | undefined {
   const { members, recorded, committed, copiedFrom = [] } = observed;

@@ -59,9 +59,10 @@ export function planStop({ observed }: EnsembleView): EnsembleStep | null {
   if (recorded.recovery?.staged !== undefined) return null;
   const progress = progressOf(recorded);
   const isStopped = children.sizes.members === 0 && children.sizes.observers === 0;
+  const next = isCopying(recorded) ? "the copy starts" : "one of them continues alone";
   const stop: EnsembleStep = {
     action: { kind: "applyChildren", sizes: { members: 0, observers: 0 }, isFounding: false },
-    reason: `All members must stop before ${isCopying(recorded) ? "the copy starts" : "one of them continues alone"}`,
+    reason: `All members must stop before ${next}`,
     progress,
   };
   // Pods that run now may not know about the recovery. The update that announces it also ends them.

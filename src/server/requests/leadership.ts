@@ -1,6 +1,7 @@
 /**
  * Hands the leadership over, on request, before this server stops, and before the zxid counter
- * ends. The core does the hand-over; this class makes the server's clients wait, and finds out the outcome.
+ * ends. The core does the hand-over; this class makes the server's clients wait, and finds out the
+ * outcome.
  */
 import type { Clock, Logger } from "../../base/index.ts";
 import { PacketType, zxidCounter } from "../../wire/index.ts";
@@ -37,7 +38,9 @@ export interface LeadershipOptions {
 /** Longest wait for the next leader, in ms. */
 const OUTCOME_MS_MAX = 5000;
 
-/** From this counter on, a leader hands over. It leaves some tries at the highest rate of writes. */
+/**
+ * From this counter on, a leader hands over. It leaves some tries at the highest rate of writes.
+ */
 const LATE_COUNTER = 2 ** 32 - 2 ** 22;
 const RETRY_MS = 5000;
 

@@ -6,7 +6,9 @@ import { SessionTracker, type SessionOwner } from "../../tree/index.ts";
 import { ErrorCode, JuteReader, OpCode } from "../../wire/index.ts";
 import type { SessionClock } from "./session-clock.ts";
 
-/** The most expired sessions whose end is proposed and not applied. Clients' writes queue behind. */
+/**
+ * The most expired sessions whose end is proposed and not applied. Clients' writes queue behind.
+ */
 const EXPIRING_MAX = 500;
 
 export class LeaderSessions {

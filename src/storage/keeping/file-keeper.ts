@@ -1,8 +1,8 @@
 /**
  * Keeps the files in place that a running server needs for its next start: the newest snapshot, the
- * logs after it, and the small files. One that was deleted, moved or replaced is written again as it
- * was. That works in any role, and keeps undecided transactions out of snapshots. Only if its bytes
- * are gone too, a new snapshot must take its place. Older files are free to be purged.
+ * logs after it, and the small files. One that was deleted, moved or replaced is written again as
+ * it was. That works in any role, and keeps undecided transactions out of snapshots. Only if its
+ * bytes are gone too, a new snapshot must take its place. Older files are free to be purged.
  */
 import type { Logger } from "../../base/index.ts";
 import type { DataFolders } from "../folders/data-folders.ts";

@@ -1,7 +1,7 @@
 /**
  * A log or a snapshot that the next start needs. The file is held open, so its bytes outlive its
- * name, and can be copied back. A file under its name counts as this one if it has the same bytes at
- * its end. That needs no inode numbers, which some file systems do not keep.
+ * name, and can be copied back. A file under its name counts as this one if it has the same bytes
+ * at its end. That needs no inode numbers, which some file systems do not keep.
  */
 import { errnoOf } from "../../base/index.ts";
 import type { OpenedFile } from "../folders/file-ops.ts";
@@ -51,7 +51,9 @@ export class KeptFile {
     return this.folder.fileOf(this.name);
   }
 
-  /** Opens the file by its name. If that fails, it is only watched, or its former self stays held. */
+  /**
+   * Opens the file by its name. If that fails, it is only watched, or its former self stays held.
+   */
   async hold(): Promise<void> {
     try {
       const held = await this.folder.files.open(this.file, "read");

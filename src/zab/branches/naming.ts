@@ -93,7 +93,9 @@ export function settleHistory(context: PeerContext): void {
   saveVolume(context, { branch: settled, givesWay: undefined });
 }
 
-/** Joins a branch whose first quorum has formed without this server, which has no vote till then. */
+/**
+ * Joins a branch whose first quorum has formed without this server, which has no vote till then.
+ */
 export function joinLate(context: PeerContext, { historyId, branch }: Standing): void {
   saveVolume(context, { isIncomplete: true, historyId, branch: branch && shared(branch) });
 }
@@ -105,7 +107,9 @@ export function giveWay(context: PeerContext, reason = "'ensemble rejoin' was ru
   context.rejection = undefined;
 }
 
-/** Returns the record of a survivor that goes on as the only voter, from `zxid` in a new `epoch`. */
+/**
+ * Returns the record of a survivor that goes on as the only voter, from `zxid` in a new `epoch`.
+ */
 export function recoveredVolume(
   volume: VolumeRecord,
   { name, zxid, epoch }: { readonly name: string; readonly zxid: bigint; readonly epoch: number },

@@ -195,6 +195,7 @@ export class ScriptedClient {
       this.#socket.emit("close");
     };
     Object.assign(this.#socket, {
+      setTimeout: () => undefined,
       remoteAddress: "127.0.0.1",
       destroyed: false,
       write: (bytes: Buffer) => {
