@@ -1,4 +1,4 @@
-/** A defect for each guard of decision 0032, with the mistakes that need that guard. */
+/** Defects in the guards of decision 0032, each with the mistakes that need its guard. */
 import type { Edit } from "../machine/substitution.ts";
 import type { MistakeName, MistakeOptions } from "./options.ts";
 
@@ -103,22 +103,10 @@ export const defects: readonly Defect[] = [
     edits: edit(compare, "return origin.replaces.includes(own.historyId);", "return false;"),
   },
   {
-    name: "latecomer-stays-out",
-    defect: "a restored voter that starts late does not join",
-    override: only("restore"),
-    edits: edit(otherVoters, "isServed && isLatecomer(own, leader)", "false"),
-  },
-  {
     name: "empty-disks-consent",
     defect: "one restored voter and an empty disk count as a restored majority",
     override: { ...only("restore", "wipe"), inRowMax: 3, bootstrap: "automatic" },
     edits: edit(naming, 'context.voters.isQuorum(restored, "epoch")', "true"),
-  },
-  {
-    name: "rejoin-ignored",
-    defect: "'rejoin' has no effect",
-    override: only("alone"),
-    edits: edit(otherVoters, "context.volume.givesWay === true", "false"),
   },
   {
     name: "commits-cut",

@@ -2,7 +2,7 @@
  * The clock, the network and the trace of a run. The administrator's code runs outside of the
  * simulated time, and lets it pass by `wait`, `until` and `run`.
  */
-import { nullLogger, randomInt, seededRandom } from "../../../src/base/index.ts";
+import { nullLogger, randomInt, seededRandom, toError } from "../../../src/base/index.ts";
 import type { LogFields, Logger, Random } from "../../../src/base/index.ts";
 import { formatHex } from "../../../src/wire/index.ts";
 import type { Disk } from "../machine/disk.ts";
@@ -126,7 +126,7 @@ export class Stage implements MachineWorld {
     process.end();
     const [outcome] = outcomes;
     if (outcome === undefined) throw new Violation("commands end", "one still runs");
-    if (outcome.status === "rejected") throw outcome.reason;
+    if (outcome.status === "rejected") throw toError(outcome.reason);
     return outcome.value;
   }
 }

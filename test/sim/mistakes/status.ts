@@ -24,9 +24,9 @@ export async function askStatus(servers: readonly Member[]): Promise<Status> {
     return { member, report: seed?.report ?? null, monitor: null };
   });
   const goal = reportOf(leaderOf(probes))?.zxid ?? 0n;
-  const judged = probes.map((one) => ({
+  const checked = probes.map((one) => ({
     ...one,
     isBehind: (positionOf(one, probes) ?? goal) < goal,
   }));
-  return evaluateStatus({ config, probes: judged }, "ensemble doctor");
+  return evaluateStatus({ config, probes: checked }, "ensemble doctor");
 }
