@@ -181,6 +181,8 @@ export { copyData, dataLengthOf, encodeData, type EncodedData } from "./encoded-
 export { decodeString } from "./recent-strings.ts";
 export { writeMultiHeader } from "./multi.ts";
 export { formatStanding, isEnsembleId, joinReplaces, parseStanding } from "./branch.ts";
+export { isLatecomer, isLater, isReplaced, mayFollow } from "./compare-branches.ts";
+export { mayVoteTogether, newOrigin } from "./compare-branches.ts";
 export type { Branch, BranchOrigin, Standing } from "./branch.ts";
 export {
   FENCED_MAX,

@@ -1,5 +1,4 @@
 /** Public API of `zab/`: the replication core and the contract with its driver. */
-export { mayFollow, mayVoteTogether, newOrigin } from "./branches/compare.ts";
 export { recoveredVolume } from "./branches/naming.ts";
 export { FrameLimits } from "./frame-limits.ts";
 export type { HandOverFailure, HandOverProblem } from "./leading/hand-over.ts";

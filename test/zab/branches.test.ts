@@ -1,6 +1,8 @@
 /** Branches: whose votes count, who gives way, and what a learner never gives up. */
 import { describe, expect, test } from "vitest";
 import {
+  mayFollow,
+  mayVoteTogether,
   PeerState,
   encodeLeaderInfo,
   formatStanding,
@@ -11,7 +13,6 @@ import {
   type BranchOrigin,
   type Standing,
 } from "../../src/wire/index.ts";
-import { mayFollow, mayVoteTogether } from "../../src/zab/index.ts";
 import {
   ScriptedPeer,
   activeFollower,

@@ -1,6 +1,11 @@
 /** Finds the members that have another history, and words the choice between the two. No I/O. */
-import { formatHex, type Standing } from "../../wire/index.ts";
-import { mayFollow, mayVoteTogether, newOrigin } from "../../zab/index.ts";
+import {
+  mayFollow,
+  mayVoteTogether,
+  newOrigin,
+  formatHex,
+  type Standing,
+} from "../../wire/index.ts";
 import { isIncomplete, leaderOf, reportOf, type Observation, type Probe } from "./gather-status.ts";
 
 const REJOIN = "ensemble rejoin zoo.cfg --accept-data-loss";

@@ -65,13 +65,7 @@ export async function recoverServer(
  *
  * @throws EnsembleError when the server's disk is empty or incomplete.
  */
-async function examine({
-  config,
-  sid,
-  volume,
-  logger,
-  keys,
-}: StoppedMember): Promise<{
+async function examine({ config, sid, volume, logger, keys }: StoppedMember): Promise<{
   readonly survivor: Survivor;
   readonly state: Omit<RecoveryReport, "written">;
 }> {

@@ -6,9 +6,8 @@ import { randomUUID } from "node:crypto";
 import type { Logger } from "../../base/index.ts";
 import type { ServerConfig } from "../../config/index.ts";
 import { StorageError, isDamage, type Storage } from "../../storage/index.ts";
-import { OpCode, decodeTxn, effectiveParts, formatHex } from "../../wire/index.ts";
+import { newOrigin, OpCode, decodeTxn, effectiveParts, formatHex } from "../../wire/index.ts";
 import type { BranchOrigin, Standing, VolumeRecord } from "../../wire/index.ts";
-import { newOrigin } from "../../zab/index.ts";
 import { readState } from "../reconfig/index.ts";
 import type { LoadedState } from "./load-state.ts";
 

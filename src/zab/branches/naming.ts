@@ -6,9 +6,14 @@
  * Invariant: a server has settled the name before it logs a proposal that it may acknowledge. So
  * every quorum has a server with the settled name, if anything was committed under it.
  */
-import { joinReplaces, type Branch, type Standing, type VolumeRecord } from "../../wire/index.ts";
+import {
+  newOrigin,
+  joinReplaces,
+  type Branch,
+  type Standing,
+  type VolumeRecord,
+} from "../../wire/index.ts";
 import { discardHistory, isSoleVoter, saveVolume, type PeerContext } from "../peer-context.ts";
-import { newOrigin } from "./compare.ts";
 
 /** Returns this server's history, as others see it. */
 export function standingOf(context: PeerContext): Standing {

@@ -2,10 +2,18 @@
  * What a server has heard of the other voters' histories since its last role. It decides whose
  * votes count, who may be elected, and whether this server gives way to another branch.
  */
-import { PeerState, type Notification, type Standing } from "../../wire/index.ts";
+import {
+  isLatecomer,
+  isLater,
+  isReplaced,
+  mayFollow,
+  mayVoteTogether,
+  newOrigin,
+  PeerState,
+  type Notification,
+  type Standing,
+} from "../../wire/index.ts";
 import type { PeerContext } from "../peer-context.ts";
-import { isLatecomer, isLater, isReplaced, mayFollow, mayVoteTogether } from "./compare.ts";
-import { newOrigin } from "./compare.ts";
 import { giveWay, joinLate, standingOf } from "./naming.ts";
 
 interface Heard {

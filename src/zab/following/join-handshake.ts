@@ -7,6 +7,8 @@
  * calls `acknowledge` when that is so.
  */
 import {
+  isLater,
+  mayFollow,
   JuteWriter,
   PacketType,
   decodeLeaderInfo,
@@ -18,7 +20,6 @@ import {
   type QuorumPacket,
   type Standing,
 } from "../../wire/index.ts";
-import { isLater, mayFollow } from "../branches/compare.ts";
 import { forgetOtherName, giveWay, standingOf, toldStanding } from "../branches/naming.ts";
 import { identityConflict } from "../ensemble-identity.ts";
 import { addFences, isFenced } from "../fences.ts";

@@ -4,6 +4,7 @@
  * out.
  */
 import {
+  mayFollow,
   JuteReader,
   PacketType,
   WireError,
@@ -12,7 +13,6 @@ import {
   readLearnerInfo,
 } from "../../wire/index.ts";
 import type { LearnerInfo, QuorumPacket } from "../../wire/index.ts";
-import { mayFollow } from "../branches/compare.ts";
 import { standingOf, toldStanding } from "../branches/naming.ts";
 import { identityConflict } from "../ensemble-identity.ts";
 import { addFences, isFenced } from "../fences.ts";

@@ -10,7 +10,7 @@ export interface Defect {
   readonly override: Partial<MistakeOptions>;
 }
 
-const compare = "src/zab/branches/compare.ts";
+const compare = "src/wire/compare-branches.ts";
 const naming = "src/zab/branches/naming.ts";
 const otherVoters = "src/zab/branches/other-voters.ts";
 const startBranch = "src/server/replica/start-branch.ts";

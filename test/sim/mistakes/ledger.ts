@@ -9,7 +9,7 @@
  *   no other server knows it to be committed, or
  * - `purged`: one does, but the log of that quorum's leader no longer reaches back to it.
  */
-import { newOrigin } from "../../../src/zab/index.ts";
+import { newOrigin } from "../../../src/wire/index.ts";
 import { Violation } from "../violation.ts";
 import { writesOf, type Image, type Member } from "./member.ts";
 import type { Stage } from "./stage.ts";

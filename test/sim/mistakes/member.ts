@@ -10,7 +10,7 @@ export const DATA = "/data";
 export const HOME = `${DATA}/version-2`;
 
 /** The path of the node that a write creates, which names the write. */
-export const WRITE_PATH = /\/write-\d{5}/gu;
+const WRITE_PATH = /\/write-\d{5}/gu;
 
 /** A point in a backup. */
 export interface Moment {

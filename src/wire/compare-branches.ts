@@ -2,7 +2,7 @@
  * Compares the histories of two servers by their branches (decision 0032). Epochs and zxids rank
  * the servers of one history; between two histories they mean nothing.
  */
-import type { BranchOrigin, Standing } from "../../wire/index.ts";
+import type { BranchOrigin, Standing } from "./branch.ts";
 
 /** Whether the votes of two servers count for each other. */
 export function mayVoteTogether(a: Standing, b: Standing): boolean {
