@@ -80,7 +80,10 @@ export interface RunningServer {
   dataBytesMax(): number;
   /** Ends a session, as the admin command `end_session` does. @throws Error with its refusal */
   endSession(id: bigint): Promise<void>;
-  /** Stops the server in order; resolves when everything acknowledged is on disk. */
+  /**
+   * Stops the server in order; resolves when everything acknowledged is on disk. Without
+   * `handsOver`, it waits neither for a successor nor for the answers to its clients.
+   */
   stop(options?: { readonly handsOver?: boolean }): Promise<void>;
   /** Resolves when the server has stopped; rejects when a failure has ended it. */
   readonly done: Promise<void>;
@@ -224,7 +227,7 @@ async function startOn(storage: Storage, context: MemberContext): Promise<Runnin
   followEnsemble(view, { config, sid, election, clients, files, logger });
   const stop = async ({ handsOver = true } = {}): Promise<void> => {
     if (handsOver) await processor.leadership.resign();
-    if (replica.isServing) await processor.closer.closeAll();
+    if (handsOver && replica.isServing) await processor.closer.closeAll();
     admin.close();
     context.tls.stop();
     context.sasl?.stop();
