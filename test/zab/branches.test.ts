@@ -132,6 +132,13 @@ describe("a server of the former history", () => {
   });
 });
 
+test("the consent of a restore ends when all members have joined", () => {
+  const leader = activeLeader({ volume: begun, currentEpoch: 1025, log: [begun.lastZxid] });
+  expect(leader.peer.standing.branch?.origin?.replaces).toEqual(["old"]);
+  join(leader, 4, 2, { currentEpoch: 1025 }).receive(4, "ack", z(1026, 0));
+  expect(leader.peer.standing.branch?.origin?.replaces).toEqual([]);
+});
+
 test("a learner settles the name before it logs a proposal", () => {
   const standing = { ...begun, branch: { isSettled: false, origin: origin() } };
   const peer = peerWith(restored);

@@ -13,6 +13,7 @@ import {
   type Standing,
   type VolumeRecord,
 } from "../../wire/index.ts";
+import type { Learner } from "../leading/learner-table.ts";
 import { discardHistory, isSoleVoter, saveVolume, type PeerContext } from "../peer-context.ts";
 
 /** Returns this server's history, as others see it. */
@@ -40,8 +41,9 @@ export function nameHistory(
   voters: ReadonlyMap<bigint, Standing>,
 ): void {
   const { volume, newHistoryId, sid } = context;
-  if (newHistoryId === undefined || volume.branch?.isSettled === true) return;
   const told = [...voters.values()];
+  if (told.some((one) => hasEndedConsent(volume, one))) endConsent(context);
+  if (newHistoryId === undefined || volume.branch?.isSettled === true) return;
   const historyId = volume.historyId ?? newHistoryId;
   const origin = newOrigin(volume);
   const named = told.find(({ branch }) => branch?.isSettled === true);
@@ -73,6 +75,8 @@ export function adoptHistory(
   context: PeerContext,
   { historyId: theirs, branch: theirBranch }: Pick<Standing, "historyId" | "branch">,
 ): void {
+  if (hasEndedConsent(context.volume, { historyId: theirs, branch: theirBranch }))
+    endConsent(context);
   const { historyId: own, branch: ownBranch } = context.volume;
   const historyId = theirs ?? own;
   const isKept = historyId === own && ownBranch?.isSettled === true;
@@ -80,6 +84,31 @@ export function adoptHistory(
   const taken = isKept ? ownBranch : theirBranch;
   if (historyId === own && taken === undefined && ownBranch === undefined) return;
   saveVolume(context, { historyId, branch: taken && shared(taken) });
+}
+
+/**
+ * Ends the consent to the loss of the replaced histories, once all members have the leader's. A
+ * disk that comes with one of them later may have writes that nobody has given up.
+ */
+export function noteJoined(context: PeerContext, learners: Iterable<Learner>): void {
+  if (!context.volume.branch?.origin?.replaces.length) return;
+  const joined = [...learners].flatMap(({ stage, sid }) => (stage === "synced" ? sid : []));
+  const { voters, observers } = context.configs.active;
+  const isThere = (sid: bigint): boolean => sid === context.sid || joined.includes(sid);
+  if ([...voters, ...observers].every(isThere)) endConsent(context);
+}
+
+function endConsent(context: PeerContext): void {
+  const { branch } = context.volume;
+  if (branch?.isSettled !== true || !branch.origin?.replaces.length) return;
+  saveVolume(context, { branch: { ...branch, origin: { ...branch.origin, replaces: [] } } });
+}
+
+function hasEndedConsent(
+  own: VolumeRecord,
+  other: Pick<Standing, "historyId" | "branch">,
+): boolean {
+  return other.historyId === own.historyId && other.branch?.origin?.replaces.length === 0;
 }
 
 /** Drops the name of a disk without transactions, before it gets those of another history. */

@@ -14,7 +14,7 @@
 import { assert } from "../../base/index.ts";
 import { PacketType, formatHex, makeZxid, zxidCounter, zxidEpoch } from "../../wire/index.ts";
 import type { JuteWriter, QuorumPacket, Run } from "../../wire/index.ts";
-import { settleHistory } from "../branches/naming.ts";
+import { noteJoined, settleHistory } from "../branches/naming.ts";
 import { nameNewEnsemble, settleIdentity } from "../ensemble-identity.ts";
 import type { Membership } from "../membership.ts";
 import { announceService, enterEpoch } from "../peer-context.ts";
@@ -399,6 +399,7 @@ export class Leader implements RoleMachine, LearnerHost {
     // The learner's vote will count from then on, so a quorum without it must confirm first that it
     // still follows.
     else this.#broadcast.sync({ admitted: learner });
+    noteJoined(this.#context, this.#learners.all());
   }
 
   #noteProgress(learner: Learner): void {
