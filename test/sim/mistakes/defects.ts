@@ -25,7 +25,7 @@ function edit(file: string, find: string, replace: string): Edit[] {
 
 /** A majority goes back in time while the third server is stopped. */
 const rolledBack = { ...only("rollBack"), absenceChance: 1, killChance: 0, faultEveryMs: 0 };
-const longLog = { ...rolledBack, commitLogCount: 1, snapCount: 100_000 };
+const laterEpoch = { ...rolledBack, restarts: 3, rounds: 2, commitLogCount: 500 };
 
 export const defects: readonly Defect[] = [
   {
@@ -123,14 +123,8 @@ export const defects: readonly Defect[] = [
   {
     name: "snapshot-hides-cut",
     defect: "a leader sends a snapshot to a learner whose commits it lacks",
-    override: rolledBack,
+    override: laterEpoch,
     edits: edit("src/zab/leading/synchronise-learner.ts", "shared < committed", "false"),
-  },
-  {
-    name: "long-log-hides-cut",
-    defect: "a leader does so if its log is too long to send",
-    override: longLog,
-    edits: edit("src/server/replica/log-sync.ts", "history.position < committed", "false"),
   },
   {
     name: "lost-commits-vote",

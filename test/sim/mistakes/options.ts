@@ -33,6 +33,8 @@ export interface MistakeOptions {
   readonly calmChance: number;
   /** Chance that one more server is down during the mistakes. */
   readonly absenceChance: number;
+  /** Restarts after each mistake, so that the epoch passes that of a server that is away. */
+  readonly restarts: number;
   readonly snapCount: number;
   readonly commitLogCount: number;
   readonly delayMaxMs: number;
@@ -58,6 +60,7 @@ export function optionsOf(seed: number): MistakeOptions {
     killChance: pick(random, [0, 0.2, 0.6]),
     calmChance: 0.05,
     absenceChance: 0.35,
+    restarts: 0,
     snapCount: pick(random, [6, 30, 100_000]),
     commitLogCount: pick(random, [1, 10, 500]),
     delayMaxMs: pick(random, [1, 4, 15]),

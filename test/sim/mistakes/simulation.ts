@@ -55,11 +55,21 @@ function begin(site: Site): void {
   site.form();
 }
 
+/** Begins a new epoch, in which nobody has written yet. */
+function restartRunning({ stage, members, writers }: Site): void {
+  const running = members.filter(({ isHeld }) => !isHeld);
+  writers.isPaused = true;
+  for (const member of running) member.hold();
+  for (const member of running) member.release();
+  stage.until(() => running.every(({ machine }) => machine.isServing), 2_000);
+}
+
 function playRound(site: Site): void {
   const { stage } = site;
   const { settings } = stage;
   site.work(1_000);
   site.backUp();
+  if (settings.restarts > 0) restartRunning(site);
   site.work(1_000);
   const isCalm = stage.chance(settings.calmChance);
   // Promises about one mistake hold only if the ensemble was well before it.
@@ -75,7 +85,8 @@ function playRound(site: Site): void {
     stage.note(0n, "MISTAKE", name);
     stage.count(`mistake ${name}`);
     const expectation = mistakes[name](site);
-    site.work(1_200);
+    for (let left = settings.restarts; left > 0; left--) restartRunning(site);
+    site.work(settings.restarts > 0 ? 4_000 : 1_200);
     if (isWell && count === 1 && absent === undefined) expectation?.(site);
     else if (stage.chance(0.2)) site.backUp();
   }
