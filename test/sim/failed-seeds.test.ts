@@ -54,6 +54,8 @@ const MISTAKES: readonly Row[] = [
   [194, "status advised to wait for a disk that a follower kept out"],
   [251, "status advised to give the others the one line of a server that ran alone"],
   [267, "false alarm: a folder that was set aside went with its disk"],
+  [31, "a recovered server and an empty disk counted as consent"],
+  [145, "copies of a recovered disk counted as consent"],
 ];
 
 const CORE: readonly Row[] = [
