@@ -14,7 +14,13 @@ import {
   type VolumeRecord,
 } from "../../wire/index.ts";
 import type { Learner } from "../leading/learner-table.ts";
-import { discardHistory, isSoleVoter, saveVolume, type PeerContext } from "../peer-context.ts";
+import {
+  acceptEpoch,
+  discardHistory,
+  isSoleVoter,
+  saveVolume,
+  type PeerContext,
+} from "../peer-context.ts";
 
 /** Returns this server's history, as others see it. */
 export function standingOf(context: PeerContext): Standing {
@@ -137,6 +143,10 @@ export function joinLate(context: PeerContext, { historyId, branch }: Standing):
 /** Sets the history aside, whose loss a person has accepted, to get a leader's. */
 export function giveWay(context: PeerContext, reason = "'ensemble rejoin' was run"): void {
   discardHistory(context, reason);
+  // An incomplete disk needs no promises, and a ZooKeeper leader never passes a restore's epoch.
+  context.shownEpoch = Math.max(context.shownEpoch, context.acceptedEpoch);
+  context.acceptedEpoch = 0;
+  acceptEpoch(context, 0);
   saveVolume(context, { historyId: undefined, branch: undefined, givesWay: undefined });
   context.rejection = undefined;
 }
