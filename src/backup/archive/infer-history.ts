@@ -43,7 +43,7 @@ function placeOf(target: WantedMoment, archive: Archive): "before" | "within" | 
   return target.zxid <= findKnownEnd(archive) ? "within" : "after";
 }
 
-/** Whether a history has followed the last of `earlier` on its servers, with restored data. */
+/** Whether `archive` began with a restore on the servers of the last history in `earlier`. */
 function isRestoredFrom(archive: Archive, earlier: readonly Archive[]): boolean {
   const last = earlier.at(-1);
   if (last === undefined) return true;

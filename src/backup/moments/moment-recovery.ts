@@ -11,7 +11,7 @@ import { isReached, type WantedMoment } from "../names/wanted-moment.ts";
 export class MomentRecovery extends TreeRecovery {
   /** The last transaction in the tree. */
   moment: Moment = { zxid: 0n, timeMs: 0 };
-  /** Whether the moment's time is that of its transaction. */
+  /** Whether the time of the moment comes from a logged transaction. */
   isLeaderTime = false;
   /** Zxid of the first transaction after the moment; null if none was read. */
   nextZxid: bigint | null = null;

@@ -1,4 +1,4 @@
-/** What all uses of a tree of the past have in common. */
+/** Prepares a rebuilt tree before it is restored or served. */
 import type { DataTree } from "../../tree/index.ts";
 
 /** Empties `/zookeeper/config`. Clients and servers would follow it from a copy to its source. */

@@ -25,7 +25,7 @@ export interface BranchSource extends KnownEpochs {
   readonly counters: ReadonlyMap<string, number>;
   /** Null if the source's history has no name. */
   readonly historyId: string | null;
-  /** Whether the source is data that was set aside, and no moment was named. */
+  /** Whether this undoes a restore: it reads a `before-restore-…` folder to its end. */
   readonly isUndo: boolean;
 }
 
@@ -33,7 +33,7 @@ export interface BranchSource extends KnownEpochs {
 export interface BranchTarget extends KnownEpochs {
   /** `sole-voter` has a list of members, and `unknown` is a new folder. */
   readonly role: "standalone" | "sole-voter" | "voter" | "observer" | "unknown";
-  /** Whether the data that clients have used last is there. */
+  /** Whether the restore can read the data that it replaces. */
   readonly hasData: boolean;
   /** The record of the disk; null if it has none. */
   readonly volume: VolumeRecord | null;
@@ -41,7 +41,7 @@ export interface BranchTarget extends KnownEpochs {
   readonly replaced?: readonly VolumeRecord[];
 }
 
-/** What the disk gets besides the tree, whose zxid has the current epoch. */
+/** The epochs and the volume record that a restore writes beside the snapshot. */
 export interface BranchStart {
   readonly currentEpoch: number;
   readonly acceptedEpoch: number;

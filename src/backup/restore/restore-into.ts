@@ -56,7 +56,7 @@ export interface RestoreIntoOptions extends Omit<CommonOptions, "read"> {
 export interface RestoredInto extends Restored {
   /** The folder whose restore undoes this one; null if the server had no data. */
   readonly aside: string | null;
-  /** Whether the former files are back as they were, because no server had served since. */
+  /** Whether an undo has only moved the old files back, because the restore was never used. */
   readonly isPutBack: boolean;
 }
 
