@@ -2,9 +2,9 @@
 import { existsSync } from "node:fs";
 import { access, constants, mkdir, realpath, rm, rmdir, stat } from "node:fs/promises";
 import { Folder, LOCK_GUARD_NAME, VERSION_FOLDER, nodeFiles } from "../../storage/index.ts";
-import { FileError, PRIVATE_FOLDER_MODE } from "../../system/files/index.ts";
+import { FileError, PRIVATE_FOLDER_MODE, giveOwnerOf } from "../../system/files/index.ts";
 import { BackupError } from "../backup-error.ts";
-import { giveOwnerOf, type ServerFolders } from "./switch-folders.ts";
+import type { ServerFolders } from "./switch-folders.ts";
 import { DRAFT_PREFIX, createPrivateFolder, withDraft } from "./write-folder.ts";
 
 /**

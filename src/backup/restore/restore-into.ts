@@ -12,7 +12,7 @@ import {
   parseLogNames,
   peekFolders,
 } from "../../storage/index.ts";
-import { PRIVATE_FILE_MODE } from "../../system/files/index.ts";
+import { PRIVATE_FILE_MODE, giveOwnerOf } from "../../system/files/index.ts";
 import { BackupError } from "../backup-error.ts";
 import { freeAsideName, isAsideName, readAsideNote } from "../moments/aside-folders.ts";
 import { RESTORED_NOTE_NAME, momentKey, readRestoredNote } from "../moments/restored-folder.ts";
@@ -28,13 +28,7 @@ import {
   type CommonOptions,
   type Restored,
 } from "./restore.ts";
-import {
-  giveOwnerOf,
-  putBack,
-  switchBack,
-  switchFolders,
-  type ServerFolders,
-} from "./switch-folders.ts";
+import { putBack, switchBack, switchFolders, type ServerFolders } from "./switch-folders.ts";
 import { withDraft, writeDraft } from "./write-folder.ts";
 
 export interface RestoreIntoOptions extends Omit<CommonOptions, "read"> {

@@ -20,8 +20,6 @@ import { giveOwnerOf } from "../../system/files/index.ts";
 import { BackupError } from "../backup-error.ts";
 import { isAsideName } from "../moments/aside-folders.ts";
 
-export { giveOwnerOf };
-
 /** A server's `dataDir` and `dataLogDir`; the same object if they are one folder. */
 export interface ServerFolders {
   readonly data: Folder;
