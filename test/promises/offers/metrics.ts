@@ -6,7 +6,7 @@ import { configOf } from "../../kube/support/fixture.ts";
 import { askFourLetterWord } from "../../support/clients/four-letter-word.ts";
 import { findFreePorts } from "../../support/processes/ports.ts";
 import { THERE, typesOf, type Facts } from "../support/facts.ts";
-import { SECOND } from "../support/recordings.ts";
+import { SECOND, THIRD } from "../support/recordings.ts";
 import { fetchText, start } from "../support/running.ts";
 import { openClient } from "../support/version.ts";
 import type { Site } from "./site.ts";
@@ -76,7 +76,10 @@ async function observeOperator({ version, folder }: Site): Promise<Facts> {
     await running.until(() => fetchText(`http://127.0.0.1:${health}/readyz`));
     const text = await running.until(async () => {
       const now = (await fetchText(`http://127.0.0.1:${metrics}/metrics`)) ?? "";
-      return /^workqueue_work_duration_seconds_count\S* [1-9]/mu.test(now) && now;
+      const hasReconciled = /^workqueue_work_duration_seconds_count\S* [1-9]/mu.test(now);
+      // The conditions come from the cache, which sees the new status only after the reconcile.
+      const hasSeenStatus = !version.includes(THIRD) || /^ensemble_operator_condition/mu.test(now);
+      return hasReconciled && hasSeenStatus && now;
     });
     return describeMetrics("operator", text);
   } finally {
