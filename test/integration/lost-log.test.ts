@@ -1,7 +1,9 @@
 /** A member whose logs are deleted, lost or not mounted must not help to lose acknowledged writes. */
 import {
   appendFileSync,
+  cpSync,
   existsSync,
+  readFileSync,
   readdirSync,
   renameSync,
   rmSync,
@@ -61,6 +63,35 @@ test("the member waits for the one that has the writes, also when its old log is
   await group.stop(3);
   await group.start("ensemble", 3);
   expect(losses(3)).toBe(2);
+});
+
+test("older logs beside a new epoch do not win against the member that has the writes", async () => {
+  const { group, logsOf } = await start();
+  const leader = await group.whenLed();
+  const [odd, other] = group.ids.filter((id) => id !== leader) as [number, number];
+  const writer = await group.client(odd);
+  await writer.create("/earlier", "");
+  await writer.create("/saved", "");
+  cpSync(logsOf(odd), `${logsOf(odd)}-older`, { recursive: true });
+  await writer.create("/acknowledged", "");
+  const { czxid } = (await writer.exists("/acknowledged"))!;
+  await writer.close();
+  await group.stop(leader);
+  // The next regular record is ten seconds away.
+  const record = join(group.member(odd).dataFolder, "version-2", "volume.json");
+  const recorded = () => BigInt(JSON.parse(readFileSync(record, "utf8")).committedZxid ?? 0);
+  await eventually("the new epoch is recorded", () => recorded() >= czxid, 4000);
+  await group.kill();
+  rmSync(logsOf(odd), { recursive: true });
+  renameSync(`${logsOf(odd)}-older`, logsOf(odd));
+  await group.startServer(leader);
+  await group.startServer(odd);
+  await eventually("it has no vote", () => group.logText(odd).includes("has no vote"));
+  await group.start("ensemble", other);
+  await group.whenServing();
+  const reader = await group.client(odd);
+  expect(await reader.exists("/acknowledged")).not.toBeNull();
+  await reader.close();
 });
 
 test("the file 'initialize' accepts the loss of all logs", async () => {

@@ -56,6 +56,7 @@ const MISTAKES: readonly Row[] = [
   [267, "false alarm: a folder that was set aside went with its disk"],
   [31, "a recovered server and an empty disk counted as consent"],
   [145, "copies of a recovered disk counted as consent"],
+  [95, "older logs beside a new epoch won an election"],
 ];
 
 const CORE: readonly Row[] = [

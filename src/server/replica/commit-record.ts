@@ -13,7 +13,8 @@ export class CommitRecord {
   readonly #disk: DiskQueue;
   readonly #storage: Storage;
   #saved: bigint | undefined;
-  #dueAtMs: number | undefined;
+  #dueAtMs = 0;
+  #epoch: number | undefined;
 
   constructor(peer: Peer, disk: DiskQueue, storage: Storage) {
     this.#peer = peer;
@@ -21,10 +22,12 @@ export class CommitRecord {
     this.#storage = storage;
   }
 
+  /** A new epoch is due at once: it wins elections, also if older logs are put back beside it. */
   tick(nowMs: number): void {
-    this.#dueAtMs ??= nowMs + SAVE_EVERY_MS;
-    if (nowMs < this.#dueAtMs || !this.#peer.isServing) return;
-    this.#dueAtMs = undefined;
+    const { currentEpoch: epoch, isServing } = this.#peer;
+    if (!isServing || (nowMs < this.#dueAtMs && epoch === this.#epoch)) return;
+    this.#epoch = epoch;
+    this.#dueAtMs = nowMs + SAVE_EVERY_MS;
     void this.save();
   }
 
