@@ -47,6 +47,12 @@ export interface Standing {
   readonly committedZxid?: bigint | undefined;
 }
 
+/** A restore gives this node its zxid as `mzxid`, which no client's write does in practice. */
+export const MARK_PATH = "/zookeeper";
+
+/** The key of restored data that has no record of its restore. Its moment is unknown. */
+export const UNRECORDED_KEY = "unrecorded";
+
 /** The number of replaced histories that a branch remembers. */
 const REPLACES_MAX = 32;
 

@@ -183,6 +183,7 @@ export { writeMultiHeader } from "./multi.ts";
 export { formatStanding, isEnsembleId, joinReplaces, parseStanding } from "./branch.ts";
 export { isLatecomer, isLater, isReplaced, mayFollow } from "./compare-branches.ts";
 export { mayVoteTogether, newOrigin } from "./compare-branches.ts";
+export { MARK_PATH, UNRECORDED_KEY } from "./branch.ts";
 export type { Branch, BranchOrigin, Standing } from "./branch.ts";
 export {
   FENCED_MAX,

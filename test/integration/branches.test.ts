@@ -181,6 +181,28 @@ test("a recovered member keeps its writes if its observers vote before it stops"
   await whenReported(group, 3, "lostWrites");
 });
 
+test("restored data without its record stays out, and a majority with it serves", async () => {
+  const group = await startWithData();
+  await group.stop(1);
+  const restored = path.join(group.member(1).folder, "restored");
+  expect((await command("restore", group.member(1).dataFolder, restored)).exitCode).toBe(0);
+  rmSync(path.join(restored, "version-2", "volume.json"));
+  await write(group, [2, 3], "/after");
+  replaceFolder(path.join(restored, "version-2"), homeOf(group, 1));
+  await group.startServer(1);
+  await restartLeader(group, [2, 3]);
+  const { next } = await whenReported(group, 1, "otherBranch");
+  expect(next.join("\n")).toContain("a restore to an unknown moment");
+  expect(await nodesOn(group, 2)).toEqual(["after", "before"]);
+  await group.stop(2);
+  replaceFolder(path.join(restored, "version-2"), homeOf(group, 2));
+  await group.startServer(2);
+  await group.whenServing([1, 2]);
+  expect(await nodesOn(group, 1)).toEqual(["before"]);
+  await whenReported(group, 3, "otherBranch");
+  expect(givenUp(group, 3)).toEqual([]);
+});
+
 test("a restored majority that is told to rejoin does not overrule the third member", async () => {
   const group = await startWithData();
   await group.stop([3, 2, 1]);

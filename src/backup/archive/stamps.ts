@@ -4,7 +4,7 @@
  * before the earlier snapshot was in that snapshot too. A manifest keeps hashes of some stamps.
  * They tell no path and no value, so an archiver without a private key can compare them.
  */
-import { isZooKeeperPath, type SnapshotNode } from "../../wire/index.ts";
+import { MARK_PATH, isZooKeeperPath, type SnapshotNode } from "../../wire/index.ts";
 import type { Moment } from "../names/moment.ts";
 
 export interface Stamps {
@@ -65,7 +65,7 @@ export class StampReader {
   }
 
   node({ path, stat }: SnapshotNode): void {
-    if (path === "/zookeeper") this.#restoredAt = stat.mzxid;
+    if (path === MARK_PATH) this.#restoredAt = stat.mzxid;
     // Each server stamps these nodes by itself.
     if (isZooKeeperPath(path)) return;
     const { czxid, ctimeMs, mzxid, mtimeMs, pzxid } = stat;

@@ -1,11 +1,9 @@
 /** Recognises the data folder that a restore wrote, as long as no server has served from it. */
 import path from "node:path";
 import { isDamage, readEpochs, type Folder } from "../../storage/index.ts";
-import { formatHex, zxidEpoch } from "../../wire/index.ts";
+import { MARK_PATH, formatHex, zxidEpoch } from "../../wire/index.ts";
 import type { BoundedRecovery } from "./bounded-recovery.ts";
 import type { ServerFiles } from "./server-files.ts";
-
-export const MARK_PATH = "/zookeeper";
 
 /** The file in which a restore into a server's folders notes what it knew. */
 export const RESTORED_NOTE_NAME = "restored.json";

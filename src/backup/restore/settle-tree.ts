@@ -10,6 +10,7 @@
  */
 import { CHILD_COUNTER_MAX, type DataTree } from "../../tree/index.ts";
 import {
+  MARK_PATH,
   parentPath,
   decodeTxn,
   effectiveParts,
@@ -18,7 +19,6 @@ import {
   type Txn,
 } from "../../wire/index.ts";
 import { forgetMembers, lastTimeIn } from "../moments/past-tree.ts";
-import { MARK_PATH } from "../moments/restored-folder.ts";
 
 /** Name of the nodes that exist only to raise a counter. */
 const COUNTER_NAME = ".ensemble-restore";

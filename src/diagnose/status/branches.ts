@@ -1,5 +1,6 @@
 /** Finds the members that have another history, and words the choice between the two. No I/O. */
 import {
+  UNRECORDED_KEY,
   mayFollow,
   mayVoteTogether,
   newOrigin,
@@ -85,7 +86,7 @@ function groupByHistory(odd: ReadonlyMap<Probe, string>): Side[] {
 
 function stepToKeep({ who: [first = ""], standing }: Side): string {
   const origin = standing === null ? undefined : newOrigin(standing);
-  if (origin === undefined) {
+  if (origin === undefined || origin.key === UNRECORDED_KEY) {
     return `stop all servers, run '${RECOVER}' on ${first}, and follow its steps`;
   }
   const restore =
@@ -118,8 +119,9 @@ function nameOf(standing: Standing): string {
     typeof id === "string" ? `history ${id.slice(0, 8)}` : "an unnamed history";
   const reach = `${name(historyId)} up to ${formatHex(lastZxid)}`;
   if (branch?.origin === undefined) return reach;
-  const { cause, history, zxid } = branch.origin;
-  const from = `${formatHex(zxid)} of ${name(history)}`;
+  const { cause, history, zxid, key } = branch.origin;
+  const from =
+    key === UNRECORDED_KEY ? "an unknown moment" : `${formatHex(zxid)} of ${name(history)}`;
   if (newOrigin(standing) !== undefined) return `a restore to ${from}`;
   const how = { restore: "restored", undo: "restored", recovery: "recovered", alone: "run alone" };
   return `${reach} (${how[cause]} from ${from})`;

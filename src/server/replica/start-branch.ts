@@ -6,7 +6,8 @@ import { randomUUID } from "node:crypto";
 import type { Logger } from "../../base/index.ts";
 import type { ServerConfig } from "../../config/index.ts";
 import { StorageError, isDamage, type Storage } from "../../storage/index.ts";
-import { newOrigin, OpCode, decodeTxn, effectiveParts, formatHex } from "../../wire/index.ts";
+import { MARK_PATH, UNRECORDED_KEY, newOrigin, zxidEpoch } from "../../wire/index.ts";
+import { OpCode, decodeTxn, effectiveParts, formatHex } from "../../wire/index.ts";
 import type { BranchOrigin, Standing, VolumeRecord } from "../../wire/index.ts";
 import { readState } from "../reconfig/index.ts";
 import type { LoadedState } from "./load-state.ts";
@@ -25,12 +26,20 @@ export interface Start {
   readonly logger: Logger;
 }
 
-/** Drops the record of a restore, if ZooKeeper has served from its data since. */
-export function dropOutdated(volume: VolumeRecord, loaded: LoadedState): VolumeRecord {
-  const origin = volume.historyId === undefined ? newOrigin(volume) : undefined;
-  if (origin === undefined) return volume;
-  const isUnused = loaded.replayedCount === 0 && loaded.recovered.currentEpoch <= origin.epoch;
-  return isUnused ? volume : { ...volume, branch: undefined };
+/**
+ * Makes the record of a restore fit the data. It goes if ZooKeeper has served from the data since.
+ * It is missing if 0.2.0 made the restore, or if somebody has copied only the snapshot.
+ */
+export function settleRestore(volume: VolumeRecord, loaded: LoadedState): VolumeRecord {
+  if (volume.historyId !== undefined) return volume;
+  const { currentEpoch, lastZxid } = loaded.recovered;
+  const epoch = newOrigin(volume)?.epoch ?? zxidEpoch(lastZxid);
+  const isUnused = loaded.replayedCount === 0 && currentEpoch <= epoch;
+  if (newOrigin(volume) !== undefined) return isUnused ? volume : { ...volume, branch: undefined };
+  const isMarked = lastZxid > 0n && loaded.tree.getNode(MARK_PATH)?.mzxid === lastZxid;
+  if (!isUnused || !isMarked || epoch === 0 || volume.isIncomplete) return volume;
+  const from = { history: null, zxid: 0n, epoch, key: UNRECORDED_KEY, replaces: [] };
+  return { ...volume, branch: { isSettled: false, origin: { cause: "restore", ...from } } };
 }
 
 /** Returns the record for a start as the only voter. */

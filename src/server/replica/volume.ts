@@ -10,7 +10,7 @@ import { StorageError, type Storage } from "../../storage/index.ts";
 import { formatHex, formatVolumeRecord, plainVolume, type VolumeRecord } from "../../wire/index.ts";
 import { hasOtherVoters } from "./create-peer.ts";
 import type { LoadedState } from "./load-state.ts";
-import { beginAlone, dropOutdated, takeBackAlone, type Start } from "./start-branch.ts";
+import { beginAlone, settleRestore, takeBackAlone, type Start } from "./start-branch.ts";
 
 /** The result of the recovery. */
 export interface FoundDisk {
@@ -40,7 +40,7 @@ export async function settleVolume(
   if (config.ensembleId !== null) volume = withId(volume, config.ensembleId, config.dataDir);
   // The record may have outlived the history that it names.
   if (loaded.isEmpty) volume = { ...volume, historyId: undefined, branch: undefined };
-  volume = dropOutdated(volume, loaded);
+  volume = settleRestore(volume, loaded);
   const start = { storage, config, loaded, logger };
   const former = hasOtherVoters(config) ? await takeBackAlone(volume, start) : undefined;
   if (former !== undefined) {
