@@ -207,6 +207,13 @@ test("other data is blamed on a follower, but on the leader if all followers dif
   expect(both.problems).toEqual(["otherData", null, null]);
 });
 
+test("files that a server lacks for its next start are named as its problem", () => {
+  const lacks = "Alert: EnsembleFilesDeleted fault: files are missing";
+  const status = evaluate(three, leads(1, [2, 3]), follows(2, lacks), follows(3));
+  expect(status).toMatchObject({ state: "degraded", problems: [null, "filesMissing", null] });
+  expect(status.next[0]).toMatch(/^look at server 2 .*runbook EnsembleFilesDeleted/u);
+});
+
 test("ZooKeeper's servers are evaluated by their metrics", () => {
   const withMetrics = (text: string) => {
     const monitor = { ok: true, value: parseMntr(text) } as const;

@@ -105,6 +105,7 @@ const wordings = {
   notServing: ["does not serve", (who) => `read the log of ${who}`],
   otherData: ["other data", fixOf("EnsembleTreesDiffer")],
   hadOtherData: ["had other data", fixOf("EnsembleHistoryDamaged")],
+  filesMissing: ["files missing", fixOf("EnsembleFilesDeleted")],
   diskNearlyFull: ["disk nearly full", fixOf("EnsembleVolumeFills")],
   certificateExpired: ["certificate expired", fixOf("EnsembleCertificateExpires")],
   crlExpired: ["CRL expired", fixOf("EnsembleCrlExpires")],
@@ -119,6 +120,7 @@ const problems = Object.keys(wordings) as readonly Problem[];
 const FAULTS: ReadonlyMap<string, Problem> = new Map<AlertName, Problem>([
   ["EnsembleTreesDiffer", "otherData"],
   ["EnsembleHistoryDamaged", "hadOtherData"],
+  ["EnsembleFilesDeleted", "filesMissing"],
   ["EnsembleVolumeFills", "diskNearlyFull"],
   ["EnsembleCertificateExpires", "certificateExpired"],
   ["EnsembleCrlExpires", "crlExpired"],
