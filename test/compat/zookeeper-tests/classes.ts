@@ -87,7 +87,14 @@ export const RUNNING: readonly RunningClass[] = [
     },
   },
   { name: "test.RecoveryTest" },
-  { name: "test.QuorumZxidSyncTest" },
+  {
+    name: "test.QuorumZxidSyncTest",
+    leftOut: {
+      testLateLogs:
+        "differs on purpose: it deletes the logs of all servers, and ours then wait for a " +
+        "person's consent (integration/lost-log.test.ts)",
+    },
+  },
   {
     name: "test.ReadOnlyModeTest",
     leftOut: {
