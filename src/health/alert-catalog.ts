@@ -43,8 +43,8 @@ export const ALERT_CATALOG = {
     "keep its files for a bug report, and replace its data only if a majority has other data",
   ),
   EnsembleHistoryDamaged: own(
-    "check its disk and memory, and then remove the folders quarantine-*. But if the others " +
-      "got old disks back, those folders may have the only copy of some writes",
+    "check its disk and memory, and then remove the folders quarantine-*. But if any server's " +
+      "files were changed by hand, those folders may have the only copy of some writes",
   ),
   EnsembleQuotaNearlyUsed: shared("delete nodes there, or raise the quota"),
   EnsembleCounterRunsOut: shared("stop its clients, and delete and create the node again"),

@@ -214,6 +214,36 @@ test("files that a server lacks for its next start are named as its problem", ()
   expect(status.next[0]).toMatch(/^look at server 2 .*runbook EnsembleFilesDeleted/u);
 });
 
+const branchOf = (historyId: string, cause?: string, more: object = {}): string => {
+  const origin = cause && { cause, history: "a", zxid: "0x5", epoch: 1, key: "k", replaces: [] };
+  const branch = { format: 1, isSettled: true, origin, ...more };
+  return `History id: ${historyId}\nBranch: ${JSON.stringify({ historyId, currentEpoch: 1, lastZxid: "0x100000010", branch })}`;
+};
+
+test("two leaders of different histories are not down, whoever has told the members", () => {
+  const recovered = [`${three[0]}`, `${three[1]}`].map((line) => line.replace(";", ":observer;"));
+  const status = evaluate(
+    [...recovered, three[2]!],
+    follows(1, branchOf("a")),
+    leads(2, [1], branchOf("a")),
+    leads(3, [], branchOf("b", "recovery", { isAlone: true })),
+  );
+  expect(status).toMatchObject({ state: "degraded", problems: [null, null, "otherBranch"] });
+  expect(status.reason).toContain("both take writes");
+});
+
+test("without a leader, the history that has served is the first choice", () => {
+  const restored = branchOf("b", "restore", { isSettled: false });
+  const probes = [answers(1, null, [restored]), answers(2, null, [branchOf("a")])];
+  const { next } = evaluate(lines(2), ...probes);
+  expect(next[0]).toMatch(/^to keep the data of server 2 .*give up what only the others have/u);
+});
+
+test("a server that has left its voters does not know their later writes", () => {
+  const alone = answers(1, "standalone", [branchOf("b", "alone", { isAlone: true })]);
+  expect(evaluate([], alone).unknown).toEqual([expect.stringContaining("former voters after 0x5")]);
+});
+
 test("ZooKeeper's servers are evaluated by their metrics", () => {
   const withMetrics = (text: string) => {
     const monitor = { ok: true, value: parseMntr(text) } as const;

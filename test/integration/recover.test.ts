@@ -47,6 +47,8 @@ describe("ensemble recover", () => {
     expect(running.exitCode).toBe(1);
     expect(running.stderr).toContain("another server is running on it");
     await ensemble.kill(3);
+    await ensemble.whenServing([1, 2]);
+    expect((await recover(3)).stderr).toMatch(/in service: 1, 2\. .* needs no recovery/u);
     await ensemble.wipe(3);
     expect((await recover(3, "--accept-data-loss")).exitCode).toBe(1);
     await ensemble.startServer(3);

@@ -18,7 +18,7 @@ export function registerRecover(program: Command, deps: CommandDeps): void {
     .option("--accept-data-loss", "apply the change; without this flag, only report")
     .action(async (file: string, flags: OutputFlags & { acceptDataLoss?: boolean }) => {
       const { runRecover } = await import("./run.ts");
-      await runRecover(file, flags.acceptDataLoss === true, new Output(flags, deps));
+      await runRecover(file, flags.acceptDataLoss === true, new Output(flags, deps), deps);
     });
   addExamples(
     addOutputOptions(command),

@@ -1,12 +1,27 @@
 /** Runs `ensemble recover`, which prints what data there is and what may be lost. */
 import { EnsembleError } from "../../base/index.ts";
+import type { ServerConfig } from "../../config/index.ts";
 import { recoverServer, type RecoveryReport, type Written } from "../../server/index.ts";
 import { formatHex, zxidEpoch } from "../../wire/index.ts";
+import { askToGoOn, warnOfOthers } from "../shared/other-voters.ts";
+import type { CommandDeps } from "../shared/output/command-deps.ts";
 import { Output } from "../shared/output/output.ts";
 import { printingLogger } from "../shared/printing-logger.ts";
 
-export async function runRecover(file: string, isAccepted: boolean, output: Output): Promise<void> {
-  output.result(await recoverServer(file, isAccepted, printingLogger(output)), formatRecovery);
+export async function runRecover(
+  file: string,
+  isAccepted: boolean,
+  output: Output,
+  deps: CommandDeps,
+): Promise<void> {
+  const confirm = async (config: ServerConfig): Promise<void> => {
+    const warning = await warnOfOthers(config, "recover");
+    if (warning === null) return;
+    if (isAccepted && deps.stdin.isTTY === true) await askToGoOn(warning, "recover", deps);
+    else output.remark(`warning: ${warning}`);
+  };
+  const report = await recoverServer(file, isAccepted, printingLogger(output), confirm);
+  output.result(report, formatRecovery);
   if (isAccepted) return;
   const message = "Nothing was changed. To accept the loss, add --accept-data-loss";
   throw new EnsembleError("refused", message);
@@ -37,6 +52,7 @@ function formatWritten(server: string, { file, backup, membership }: Written): s
   return [
     "",
     `Written: ${file}, which was ${backup}`,
+    "Its server.N lines are now in the file that its key dynamicConfigFile names.",
     `Server ${server} is the only voter now, and will lead when it is started. On every other`,
     "server, run 'ensemble rejoin zoo.cfg --accept-data-loss' if it still has data. Then start it",
     "as an observer, with ensemble.bootstrap=explicit, standaloneEnabled=false and these lines:",

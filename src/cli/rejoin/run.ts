@@ -1,6 +1,7 @@
 /** Runs `ensemble rejoin`, which prints what the server may give up. */
 import { EnsembleError } from "../../base/index.ts";
 import { rejoinServer, type RejoinReport } from "../../server/index.ts";
+import { formatHex } from "../../wire/index.ts";
 import type { Output } from "../shared/output/output.ts";
 import { printingLogger } from "../shared/printing-logger.ts";
 
@@ -11,7 +12,7 @@ export async function runRejoin(file: string, isAccepted: boolean, output: Outpu
   throw new EnsembleError("refused", message);
 }
 
-function formatRejoin({ server, dataDir, history, isAccepted }: RejoinReport): string[] {
+function formatRejoin({ server, dataDir, history, origin, isAccepted }: RejoinReport): string[] {
   const next = [
     `Give server ${server} the leader's server.N lines, if they differ, as after a recovery.`,
     "Then start it, and check it with 'ensemble status'.",
@@ -19,6 +20,7 @@ function formatRejoin({ server, dataDir, history, isAccepted }: RejoinReport): s
   return [
     `server: ${server}`,
     `history: ${history ?? "without a name"}`,
+    `branch: ${origin === null ? "none" : `${origin.cause}, from ${formatHex(origin.zxid)}`}`,
     "",
     "If the leader has another history, this server gives up all writes that only it has. Its",
     `files move to a folder 'given-up-N' in '${dataDir}/version-2',`,

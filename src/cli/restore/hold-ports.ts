@@ -11,22 +11,24 @@ export class PortHold {
   async take(config: ServerConfig): Promise<void> {
     const own = config.myId === null ? undefined : config.servers.get(config.myId);
     const members = config.replicated ? (own?.addresses ?? []) : [];
-    const endpoints = [
-      { host: config.clientPortAddress, port: config.clientPort },
-      { host: config.secureClientPortAddress, port: config.secureClientPort },
-      ...members.map(({ host, electionPort }) => ({ host, port: electionPort })),
-    ];
-    for (const { host, port } of endpoints) {
-      if (port === null || port === 0 || (await this.#listen(host, port))) continue;
-      throw new EnsembleError(
-        "refused",
-        `Port ${port} of ${config.file} is in use, so its server seems to run: stop it first`,
-      );
-    }
+    await this.#hold(config, config.clientPortAddress, config.clientPort);
+    await this.#hold(config, config.secureClientPortAddress, config.secureClientPort);
+    const clientPorts = this.#servers.length;
+    for (const { host, electionPort } of members) await this.#hold(config, host, electionPort);
+    // The restore of another voter would take an open election port for a running server.
+    if (clientPorts > 0) this.release(clientPorts);
   }
 
-  release(): void {
-    for (const server of this.#servers.splice(0)) server.close();
+  release(from = 0): void {
+    for (const server of this.#servers.splice(from)) server.close();
+  }
+
+  async #hold({ file }: ServerConfig, host: string | null, port: number | null): Promise<void> {
+    if (port === null || port === 0 || (await this.#listen(host, port))) return;
+    throw new EnsembleError(
+      "refused",
+      `Port ${port} of ${file} is in use, so its server seems to run: stop it first`,
+    );
   }
 
   /** Returns false if another process has the port. */

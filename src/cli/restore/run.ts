@@ -19,12 +19,12 @@ import { openArchiveStore } from "../backup/open-archive-store.ts";
 import { readTarget, type MomentFlags } from "../backup/read-target.ts";
 import { watchStore } from "../backup/watch-store.ts";
 import { spellHistoryOptions, spellOption } from "../shared/history/spell-options.ts";
+import { askToGoOn, warnOfOthers } from "../shared/other-voters.ts";
 import type { CommandDeps } from "../shared/output/command-deps.ts";
 import { formatJsonLine } from "../shared/output/json-line.ts";
 import { Output } from "../shared/output/output.ts";
 import { shellWord } from "../shared/output/shell-word.ts";
 import { printingLogger } from "../shared/printing-logger.ts";
-import { askToGoOn, warnOfOthers } from "./check-others.ts";
 import { PortHold } from "./hold-ports.ts";
 
 export interface RestoreFlags extends MomentFlags {
@@ -111,10 +111,11 @@ async function runInto(run: Run, file: string): Promise<void> {
       return input;
     },
     confirm: async () => {
-      const warning = await warnOfOthers(config);
+      const warning = await warnOfOthers(config, "restore");
       if (warning === null) return;
       found.doOthersServe = true;
-      if (deps.stdin.isTTY === true && flags.yes !== true) await askToGoOn(warning, deps, signal);
+      if (deps.stdin.isTTY === true && flags.yes !== true)
+        await askToGoOn(warning, "restore", deps, signal);
       else found.warnings.push(warning);
     },
     keepOthersOut: () => ports.take(config),
@@ -129,8 +130,11 @@ async function runInto(run: Run, file: string): Promise<void> {
   if (found.doOthersServe) advice.push(adviseRejoin(file));
   else if (found.isForeign)
     advice.push(`If you want this data, each voter needs --zxid ${formatHex(done.zxid)}`);
-  else if (role === "voter")
+  else if (role === "voter") {
     advice.push(...adviseOtherVoters(run, file, found.isUndo ? null : done.zxid));
+    if (aside !== null && placeIn(config, archive) === "")
+      advice.push(`The source there is that voter's own dataDir, or a copy of '${aside}'`);
+  }
   if (undo !== null) advice.push(`To undo it: ${undo}`);
   const warnings = [...found.warnings, ...done.warnings];
   const places = { dataDir, dataLogDir, aside, undo, isPutBack };

@@ -1,4 +1,5 @@
 /** The sentences below the table of `status`: what is unknown, and what to do next. No I/O. */
+import { formatHex } from "../../wire/index.ts";
 import { adviseOnBranches } from "./branches.ts";
 import { isListWhole, isStandalone } from "./conclude.ts";
 import { adviseOnRoom } from "./data-room.ts";
@@ -98,6 +99,11 @@ export function listUnknown(observation: Observation, members: readonly MemberSt
       note("the disks of %: ZooKeeper does not report a full or stalled disk", member);
     } else if (report?.concerns === null) {
       note("most alerts of %: its version does not judge itself", member);
+    }
+    const { isAlone, origin } = report?.standing?.branch ?? {};
+    if (isAlone === true && origin?.cause === "alone" && member.problem === null) {
+      const from = formatHex(origin.zxid);
+      note(`the writes of the former voters after ${from}: % runs without them`, member);
     }
     if (report === undefined && member.problem === null) {
       note("details of %: not reachable from here, but in sync with the leader", member);

@@ -49,8 +49,14 @@ export function adviseOnBranches(
   const whole = new Map([...odd].filter(([probe]) => !isIncomplete(probe)));
   const sides = groupByHistory(leader === undefined ? whole : odd);
   if (leader === undefined) {
-    const keep = (side: Side): string => `to keep ${describe(side)}: ${stepToKeep(side)}`;
-    return sides.map((side, index) => `${index === 0 ? "" : "or, "}${keep(side)}`);
+    const keep = (side: Side): string =>
+      `to keep ${describe(side)}, and give up what only the others have: ${stepToKeep(side)}`;
+    // A restore that has never served has no write of its own, so it comes last.
+    const isUnused = ({ standing }: Side): number =>
+      Number(newOrigin(standing ?? {}) !== undefined);
+    return sides
+      .sort((a, b) => isUnused(a) - isUnused(b))
+      .map((side, index) => `${index === 0 ? "" : "or, "}${keep(side)}`);
   }
   const served = standingOf(leader);
   const name = served === null ? "the leader's history" : nameOf(served);

@@ -26,6 +26,11 @@ export function conclude(findings: Findings): Conclusion {
   if (members.some(({ problem }) => problem === "writesHang")) {
     return ["down", "takes no writes: requests wait, and none ends"];
   }
+  // The list of members may be that of the odd leader, so its counts would mislead.
+  const leaders = members.filter(({ role }) => role === "leader");
+  if (leaders.length > 1 && leaders.some(({ problem }) => needsChoice(problem))) {
+    return ["degraded", "serves, but two servers lead different histories, and both take writes"];
+  }
   if (head === undefined && isListWhole(observation) && !isUnsure(members)) {
     return ["down", "takes no writes: its leader does not answer"];
   }

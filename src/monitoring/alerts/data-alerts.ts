@@ -65,7 +65,7 @@ const historyDamaged: Alert = {
     { text: "The member does not serve: it needs a leader. Bring the other members back first." },
     {
       text:
-        "The others got old disks back: the folder may have the only copy of some writes. Save " +
+        "Files were changed by hand: the folder may have the only copy of some writes. Save " +
         "them with `ensemble export / --archive FOLDER`.",
     },
     {

@@ -7,7 +7,7 @@ import { resolve } from "node:path";
 import { statSync } from "node:fs";
 import { EnsembleError, type Logger } from "../../base/index.ts";
 import { recoveredMainFile, recoveredMembership, recoveredVersion } from "../../config/index.ts";
-import type { Survivor } from "../../config/index.ts";
+import type { ServerConfig, Survivor } from "../../config/index.ts";
 import { verifyFolders } from "../../storage/index.ts";
 import { readUserBytes, writeAtomically } from "../../system/files/index.ts";
 import { TreeRecovery } from "../../tree/index.ts";
@@ -40,6 +40,7 @@ export interface Written {
 /**
  * Reports what data there is. Writes the configuration only if the loss is accepted.
  *
+ * @param confirm runs before any change, and throws to prevent it.
  * @throws ConfigError or StorageError when the configuration or the data cannot be used, or when
  *     the server is running; EnsembleError when the command has changed nothing for another reason.
  */
@@ -47,9 +48,11 @@ export async function recoverServer(
   file: string,
   isAccepted: boolean,
   logger: Logger,
+  confirm?: (config: ServerConfig) => Promise<void>,
 ): Promise<RecoveryReport> {
   return withStoppedMember(file, "recover", logger, async (member) => {
     const { survivor, state } = await examine(member);
+    await confirm?.(member.config);
     if (!isAccepted) return { ...state, written: null };
     const epoch = zxidEpoch(recoveredVersion(survivor));
     const branch = { name: randomUUID(), zxid: survivor.lastZxid, epoch };

@@ -3,6 +3,7 @@
  * leader that it cannot follow otherwise, so the command does no harm on the wrong machine.
  */
 import type { Logger } from "../../base/index.ts";
+import type { BranchOrigin } from "../../wire/index.ts";
 import { withStoppedMember } from "./stopped-member.ts";
 
 export interface RejoinReport {
@@ -10,6 +11,8 @@ export interface RejoinReport {
   readonly server: string;
   readonly dataDir: string;
   readonly history: string | null;
+  /** Null if the history has not branched off from another one. */
+  readonly origin: Pick<BranchOrigin, "cause" | "zxid"> | null;
   readonly isAccepted: boolean;
 }
 
@@ -22,6 +25,9 @@ export function rejoinServer(
   return withStoppedMember(file, "rejoin", logger, ({ config, sid, volume, saveVolume }) => {
     if (isAccepted) saveVolume({ ...volume, givesWay: true });
     const history = volume.historyId ?? null;
-    return Promise.resolve({ server: String(sid), dataDir: config.dataDir, history, isAccepted });
+    const begun = volume.branch?.origin;
+    const origin = begun === undefined ? null : { cause: begun.cause, zxid: begun.zxid };
+    const { dataDir } = config;
+    return Promise.resolve({ server: String(sid), dataDir, history, origin, isAccepted });
   });
 }

@@ -54,8 +54,9 @@ export async function beginAlone(volume: VolumeRecord, start: Start): Promise<Vo
   }
   if (!(await hadOtherVoters(volume, start))) return { ...volume, branch: alone };
   start.logger.warn(
-    "This server runs alone, but its disk has served with other voters. If that is a mistake, " +
-      "stop it and give it their server.N lines: it rejoins by itself until a client writes here",
+    "This server runs alone, but its disk has served with other voters, which may have later " +
+      "writes. If that is a mistake, stop it and give it their server.N lines: it rejoins by " +
+      "itself until a client writes here",
     { fromZxid: formatHex(lastZxid) },
   );
   const key = randomUUID();

@@ -1,41 +1,57 @@
-/** Tells the user that other members serve, because a restore of one member is seldom meant. */
+/** Tells the user that other members serve, because a restore or recovery is seldom meant then. */
 import { createInterface } from "node:readline";
 import { EnsembleError, isLoopback, isWildcard } from "../../base/index.ts";
 import type { ServerConfig } from "../../config/index.ts";
 import type { ServerSpec } from "../../wire/index.ts";
-import { askOwnServer, ownPortOf, type OwnPort } from "../shared/ask-own-server.ts";
-import type { CommandDeps } from "../shared/output/command-deps.ts";
+import { askOwnServer, ownPortOf, type OwnPort } from "./ask-own-server.ts";
+import type { CommandDeps } from "./output/command-deps.ts";
 
 const ANSWER_MS_MAX = 3000;
 
+const TASKS = {
+  restore: {
+    effect:
+      "One lost disk needs no restore: start its server with empty folders, and the leader sends " +
+      "it all data. With restored data, an Ensemble server stays out until a majority has it, " +
+      "which then replaces their data. One restored ZooKeeper server can erase their writes",
+    question: "Restore this server anyway?",
+    refusal: "Nothing was restored",
+  },
+  recover: {
+    effect:
+      "An ensemble that serves needs no recovery: start this server as it is. After a recovery " +
+      "it would lead a second history beside theirs, and both would take writes",
+    question: "Recover from this server anyway?",
+    refusal: "Nothing was changed",
+  },
+} as const;
+
+type Task = keyof typeof TASKS;
+
 /** Returns a warning if other members serve; otherwise null. */
-export async function warnOfOthers(config: ServerConfig): Promise<string | null> {
+export async function warnOfOthers(config: ServerConfig, task: Task): Promise<string | null> {
   // Observers may stay up during a restore.
   const voters = [...config.servers.values()].filter(({ role }) => role === "participant");
   const others = config.replicated ? voters.filter(({ sid }) => sid !== config.myId) : [];
   const serves = await Promise.all(others.map((other) => isServing(config, other)));
   const ids = others.filter((_, index) => serves[index]).map(({ sid }) => sid);
   if (ids.length === 0) return null;
-  return (
-    `Other voters of ${config.file} are in service: ${ids.join(", ")}. One lost disk needs no ` +
-    "restore: start its server with empty folders, and the leader sends it all data. With " +
-    "restored data, an Ensemble server stays out until a majority has it, which then replaces " +
-    "their data. One restored ZooKeeper server can erase their writes"
-  );
+  return `Other voters of ${config.file} are in service: ${ids.join(", ")}. ${TASKS[task].effect}`;
 }
 
 /** @throws EnsembleError `refused` unless the answer is yes. */
 export async function askToGoOn(
   warning: string,
+  task: Task,
   { stdin, stderr }: CommandDeps,
-  signal: AbortSignal,
+  signal?: AbortSignal,
 ): Promise<void> {
-  stderr.write(`${warning}\nRestore this server anyway? [y/N] `);
+  stderr.write(`${warning}\n${TASKS[task].question} [y/N] `);
   for await (const line of createInterface({ input: stdin, terminal: false, signal })) {
     if (/^y(?:es)?$/iu.test(line.trim())) return;
     break;
   }
-  throw new EnsembleError("refused", "Nothing was restored");
+  throw new EnsembleError("refused", TASKS[task].refusal);
 }
 
 async function isServing(config: ServerConfig, other: ServerSpec): Promise<boolean> {
