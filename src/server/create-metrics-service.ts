@@ -90,7 +90,7 @@ function readGauges(parts: ServerParts): ServerGauges {
     usageByRule: processor.accounts.usageByRule,
     busyParents: tree.busyParents,
     memory: {
-      usedBytes: tree.footprintBytes,
+      usedBytes: memory.usedBytes,
       room: memory.room,
       refusedCount: memory.refusedCount,
     },

@@ -24,13 +24,14 @@ import { Readiness } from "./admin/readiness.ts";
 import { openAuditTrail, type AuditTrail } from "./audit/index.ts";
 import { openKerberos, openTokens } from "./auth/index.ts";
 import { ClientPorts } from "./clients/client-ports.ts";
+import { createMemoryGuard } from "./create-memory-guard.ts";
 import { createMetricsService } from "./create-metrics-service.ts";
 import { createReplica } from "./create-replica.ts";
 import { followEnsemble } from "./follow-ensemble.ts";
 import { RateLimitedLog } from "./limits/index.ts";
 import { QuotaReport } from "./limits/quota-report.ts";
 import { loadFromDisk, lostLogRule } from "./load-from-disk.ts";
-import { MemoryGuard, footprintBytesMax, readMemoryBudget, watchGarbage } from "./memory/index.ts";
+import { footprintBytesMax, readMemoryBudget, watchGarbage } from "./memory/index.ts";
 import type { MemoryBudget } from "./memory/index.ts";
 import { ServerMetrics, type MetricsService } from "./metrics/index.ts";
 import { KnownAddresses } from "./net/known-addresses.ts";
@@ -203,7 +204,7 @@ async function startOn(storage: Storage, context: MemberContext): Promise<Runnin
   const processor = await createProcessor(context, { complaints, metrics, failed: reject });
   loaded.tree.setListener(processor.treeListener);
   const quotaReport = new QuotaReport(complaints);
-  const memory = createMemoryGuard(context, complaints, () => replica);
+  const memory = createMemoryGuard(context, complaints, processor.clientMemory, () => replica);
   const parts = { ...context, ...fromDisk, storage, metrics, quotaReport, oddities, memory };
   const replica: Replica = createReplica(
     loaded,
@@ -303,18 +304,6 @@ async function createProcessor(
 
 function dataBytesMaxOf({ config, budget }: MemberContext): number {
   return config.live.isMemoryGuarded ? footprintBytesMax(budget.limitMiB) : Infinity;
-}
-
-function createMemoryGuard(
-  { config, clock, logger }: MemberContext,
-  complaints: RateLimitedLog,
-  replica: () => Replica,
-): MemoryGuard {
-  const limit = () => {
-    const { peer } = replica();
-    return config.live.isMemoryGuarded && peer.role === "leading" ? peer.leastMemory : undefined;
-  };
-  return new MemoryGuard({ limit, tree: () => replica().tree, clock, logger, complaints });
 }
 
 function followCredentials({ tls, gate, sasl, view }: MemberContext): void {

@@ -18,7 +18,7 @@ import { publicPerms, type OpenNodes } from "./access/open-nodes.ts";
 import type { PastAcls } from "./access/past-acls.ts";
 import { DIGEST_VERSION, type TreeDigest } from "./digest.ts";
 import { rankParents, type BusyParent } from "./nodes/child-counter.ts";
-import { NODE_BYTES, SPARE_ROW_BYTES } from "./nodes/footprint.ts";
+import { NODE_BYTES } from "./nodes/footprint.ts";
 import { nodeKind, type NodeKind } from "./nodes/node-kind.ts";
 import { NodeRestorer } from "./nodes/node-restorer.ts";
 import { NodeStore, type TreeListener } from "./nodes/node-store.ts";
@@ -117,7 +117,7 @@ export class DataTree implements SnapshotSource {
   get footprintBytes(): number {
     const { approximateBytes, nodes, ephemerals, acls } = this.#store;
     const onHeap = ephemerals.footprintBytes + acls.footprintBytes;
-    return approximateBytes + nodes.size * NODE_BYTES + nodes.spareRows * SPARE_ROW_BYTES + onHeap;
+    return approximateBytes + nodes.size * NODE_BYTES + nodes.spareBytes + onHeap;
   }
 
   /** Paths of containers and TTL nodes, which the leader may delete without a client's request. */
@@ -349,21 +349,14 @@ export class DataTree implements SnapshotSource {
   /**
    * Builds a tree from a snapshot: feed `sink`, then call `finish` with the zxid at which writing
    * the snapshot began. Both throw `WireError` if the nodes do not form a tree.
-   *
-   * @param isFirst whether the process has had no tree so far; see `PageSource`.
    */
-  static restore(
-    reads353 = false,
-    isFirst = false,
-  ): {
+  static restore(reads353 = false): {
     sink: SnapshotSink;
     finish(lastProcessedZxid: bigint): DataTree;
   } {
     const tree = new DataTree(undefined, reads353);
     const store = new NodeStore(reads353);
     const nodes = new NodeRestorer(store);
-    const { source } = store.nodes.memory;
-    source.isShared = isFirst;
     const sink: SnapshotSink = {
       session: (sessionId, timeoutMs) => {
         tree.globalSessions.set(sessionId, timeoutMs);
@@ -382,7 +375,6 @@ export class DataTree implements SnapshotSource {
       if (store.nodes.size === 0) {
         throw new WireError("bad-value", "Cannot restore snapshot: it has no root node");
       }
-      source.isShared = false;
       store.acls.past.beginAt(lastProcessedZxid);
       store.acls.purgeUnused();
       store.quotas.restore();

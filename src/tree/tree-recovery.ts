@@ -36,14 +36,9 @@ export class TreeRecovery {
   #check: DigestCheck;
   readonly #txn = new TxnView();
   readonly #reads353: boolean;
-  #isFirst: boolean;
 
-  /**
-   * @param reads353 whether TTL nodes may have the format of ZooKeeper 3.5.3.
-   * @param isFirst whether the process has had no tree so far; see `PageSource`.
-   */
-  constructor(reads353 = false, isFirst = false) {
-    this.#isFirst = isFirst;
+  /** @param reads353 whether TTL nodes may have the format of ZooKeeper 3.5.3. */
+  constructor(reads353 = false) {
     this.#reads353 = reads353;
     this.tree = new DataTree(undefined, reads353);
     this.#check = new DigestCheck(this.tree);
@@ -58,8 +53,7 @@ export class TreeRecovery {
   }
 
   beginSnapshot(): SnapshotReceiver {
-    const restore = DataTree.restore(this.#reads353, this.#isFirst);
-    this.#isFirst = false;
+    const restore = DataTree.restore(this.#reads353);
     return {
       sink: restore.sink,
       finish: (lastProcessedZxid, digest) => {

@@ -1,5 +1,6 @@
 /** Three servers under a limit that the kernel enforces. */
 import { expect, onTestFinished, test } from "vitest";
+import { footprintBytesMax } from "../../src/server/memory/index.ts";
 import { askFourLetterWord } from "../support/clients/four-letter-word.ts";
 import { describeUnless } from "../support/describe-unless.ts";
 import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
@@ -95,7 +96,7 @@ describeUnless(whyNoMemoryCgroup(), "Servers in cgroups", () => {
       await Promise.all(deletions);
     }
     const large = await fillMemory([client], "/fill", { data: Buffer.alloc(900_000), window: 25 });
-    expect(large.length).toBeGreaterThan(25);
+    expect(large.length * 900_000).toBeGreaterThan(0.8 * footprintBytesMax(load.mib));
     endStep(`emptied, and filled with ${large.length} large nodes`);
   });
 });

@@ -6,8 +6,11 @@ import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 import { ENTRY_POINT } from "../support/entry-point.ts";
 import { runCommand } from "../support/processes/run-command.ts";
 import { fillMemory } from "./support/fill-memory.ts";
+import { residentBytesOf } from "./support/memory-of.ts";
+import { RawClient, body } from "./support/raw-client.ts";
 import { readAnswer } from "../../src/admin/ask-admin.ts";
 import { toMemberState } from "../../src/operator/members/member-state.ts";
+import { OpCode } from "../../src/wire/index.ts";
 
 /** A server with 4 MiB has room for 1 MiB of data: ten of these values. */
 const data = Buffer.alloc(100_000, "x");
@@ -60,6 +63,44 @@ test("the voter with the least memory limits the data, also while it is down", a
   await addLine(ensemble, 1, "ensemble.memoryLimitInMb=8");
   await ensemble.start("ensemble", 1);
   expect(await fillMemory([later], "/jobs", { data, window: 1 })).toHaveLength(10);
+});
+
+test("the watches at a follower take room until their client leaves", async () => {
+  const ensemble = await TestEnsemble.start(3, { "ensemble.memoryLimitInMb": 4, syncLimit: 20 });
+  onTestFinished(() => ensemble.dispose());
+  const leader = await ensemble.whenLed();
+  const writer = await ensemble.client(leader);
+  const { client: watcher } = await RawClient.open(ensemble.clientPort((leader % 3) + 1));
+  for (let count = 0; count < 100; count++) {
+    await watcher.call(count + 1, OpCode.exists, body.read(`/${count}`.padEnd(10_000, "x"), true));
+  }
+  const usedBytes = async (): Promise<number> => {
+    const text = await askFourLetterWord("127.0.0.1", ensemble.clientPort(leader), "mntr");
+    return Number(/^zk_ensemble_data_memory_bytes\t(\d+)/mu.exec(text)?.[1]);
+  };
+  await expect.poll(usedBytes).toBeGreaterThan(950_000);
+  await expect(writer.create("/data", data)).rejects.toMatchObject(refusal);
+  await watcher.destroy();
+  await expect.poll(usedBytes).toBeLessThan(50_000);
+  await writer.create("/data", data);
+});
+
+test("an emptied server gives its memory back, and takes as much in longer values", async () => {
+  const ensemble = await TestEnsemble.start(1, {
+    "ensemble.memoryLimitInMb": 256,
+    forceSync: "no",
+  });
+  onTestFinished(() => ensemble.dispose());
+  const client = await ensemble.client();
+  await client.create("/jobs");
+  const resident = () => residentBytesOf(ensemble.process(1).pid) / 2 ** 20;
+  for (const length of [30_000, 200_000, 800_000]) {
+    const paths = await fillMemory([client], "/jobs", { data: Buffer.alloc(length), window: 4 });
+    expect(paths.length * length).toBeGreaterThan(93 * 2 ** 20);
+    const fullMiB = resident();
+    await Promise.all(paths.map((path) => client.delete(path)));
+    await expect.poll(resident).toBeLessThan(fullMiB - 70);
+  }
 });
 
 test("a standalone server warns early, names the subtree, and can do without the guard", async () => {

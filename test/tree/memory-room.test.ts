@@ -59,7 +59,7 @@ test("what does not grow the data goes on far above the limit, and other errors 
   expect(rig.code(OpCode.delete, deleteBody("/small"))).toBe(ok);
 });
 
-test("what short values have freed is room for short ones, and half of it for long ones", () => {
+test("the memory that values have freed is room for values of any length", () => {
   const { rig } = rigWithRoom(4_100_000);
   const fill = (length: number): string[] => {
     const paths: string[] = [];
@@ -71,7 +71,7 @@ test("what short values have freed is room for short ones, and half of it for lo
     return paths;
   };
   const lengths = [500_000, 500_000, 20_000, 20_000, 500_000];
-  expect(lengths.map((length) => fill(length).length)).toEqual([8, 8, 203, 203, 4]);
+  expect(lengths.map((length) => fill(length).length)).toEqual([8, 8, 203, 203, 8]);
 });
 
 test("a multi counts as a whole, and a refused one leaves nothing behind", () => {
@@ -112,6 +112,13 @@ test("locks and counters go on in a reserve, which has an end too", () => {
   expect(rig.tree.footprintBytes).toBeLessThanOrEqual((memory.footprintBytesMax * 33) / 32);
   rig.run(OpCode.closeSession, noBody);
   expect(lock()).toBe(ok);
+});
+
+test("sessions and watches take room from data, but not from locks", () => {
+  const { rig, memory } = rigWithRoom(5000);
+  Object.assign(memory, { clientBytes: 1_000_000 });
+  expect(rig.code(OpCode.create, createBody("/a"))).toBe(quotaExceeded);
+  expect(rig.code(OpCode.create, createBody("/l", { flags: CreateMode.ephemeral }))).toBe(ok);
 });
 
 test("the footprint is the same after a snapshot, and falls back when nodes go", () => {

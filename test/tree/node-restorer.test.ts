@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { DataTree, TreeRecovery } from "../../src/tree/index.ts";
+import { DataTree } from "../../src/tree/index.ts";
 import { PathKey, hashSecret } from "../../src/tree/nodes/path-key.ts";
 import { SnapshotBodyDecoder, WireError, encodeSnapshotBody } from "../../src/wire/index.ts";
 import { describeTree } from "./support/leader-rig.ts";
@@ -84,18 +84,4 @@ test("two paths with one hash are two nodes", () => {
   const bytes = snapshotOf(["", ...twins]);
   expect(load(bytes, 1000)).toMatchObject({ nodeCount: 4 });
   expect(load(bytes, 1000)).toEqual(load(bytes, 1000, true));
-});
-
-test("only the first snapshot of a process gets pages that the collector does not count", () => {
-  const recovery = new TreeRecovery(false, true);
-  const isShared = (): boolean => {
-    const receiver = recovery.beginSnapshot();
-    new SnapshotBodyDecoder(receiver.sink).push(snapshotOf(paths));
-    receiver.finish(1n, null);
-    const { table } = recovery.tree;
-    expect(table.memory.source.isShared).toBe(false);
-    expect(describeTree(recovery.tree)).toEqual(load(snapshotOf(paths), 1000, true));
-    return table.get("/a")!.view.buffer instanceof SharedArrayBuffer;
-  };
-  expect([isShared(), isShared()]).toEqual([true, false]);
 });

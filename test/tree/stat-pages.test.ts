@@ -55,6 +55,19 @@ describe("StatPages", () => {
     expect(kept.map((row) => row.czxid % 3n)).not.toContain(0n);
     expect(later.map(fieldsOf)).toEqual(later.map((_, at) => stat(10_000 + at)));
   });
+
+  test("frees a large block with its last row, and fills the first blocks first", () => {
+    const pages = new StatPages(1024);
+    const rows = Array.from({ length: 10_000 }, (_, seed) => takeRow(pages, stat(seed)));
+    for (let row = 2; row < 10_000; row++) pages.giveBack(row);
+    expect(pages).toMatchObject({ spareRows: 9998, droppedBytes: 0 });
+    pages.giveBack(10_000);
+    expect(pages).toMatchObject({ spareRows: 4094, droppedBytes: (10_001 - 4096) * 1024 });
+    expect(fieldsOf(rows[0]!)).toEqual(stat(0));
+    const again = Array.from({ length: 9999 }, () => pages.take());
+    expect(Math.max(...again.slice(0, 4094))).toBe(4095);
+    expect(new Set([1, ...again]).size).toBe(10_000);
+  });
 });
 
 describe("StatRow", () => {

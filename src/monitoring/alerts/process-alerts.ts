@@ -51,7 +51,7 @@ const dataFillsMemory: Alert = {
   summary: "The data of $ensemble takes {{ $value | humanizePercentage }} of its room in memory",
   meaning:
     "Every member holds all data in memory. The leader limits the data to what fits into the " +
-    "smallest voter, and it is near that limit.",
+    "smallest voter, and it is near that limit. Sessions and watches count too.",
   impact:
     "At the limit, writes that add data fail with `QuotaExceeded`. Reads, deletions, " +
     "sessions and locks still work.",

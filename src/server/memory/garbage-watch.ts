@@ -15,12 +15,13 @@ const REST_FACTOR = 3;
 /** With fewer free MiB there is no pause: slow writes are better than a kill. */
 const SCARCE_MIB = 16;
 
+let collector: (() => void) | undefined;
+
 /** Starts to watch; returns the function that stops it. */
 export function watchGarbage(limitMiB: number, clock: Clock): () => void {
   const stepBytes = Math.max(8, limitMiB / 64) * MIB;
   let leastBytes = Infinity;
   let restsUntilMs = 0;
-  let collect: (() => void) | undefined;
   const timer = setInterval(() => {
     const bytes = getHeapStatistics().external_memory;
     leastBytes = Math.min(leastBytes, bytes);
@@ -30,14 +31,21 @@ export function watchGarbage(limitMiB: number, clock: Clock): () => void {
     if (startMs < restsUntilMs && freeMiB > SCARCE_MIB) return;
     leastBytes = bytes;
     if (freeMiB > Math.max(AMPLE_MIB, limitMiB / 8)) return;
-    (collect ??= findCollector())();
+    collect();
     const endMs = clock.monotonicMs();
     restsUntilMs = endMs + (endMs - startMs) * REST_FACTOR;
   }, CHECK_EVERY_MS).unref();
   return () => clearInterval(timer);
 }
 
-function findCollector(): () => void {
-  setFlagsFromString("--expose-gc");
-  return runInNewContext("gc") as () => void;
+/** Collects unless the pause, which grows with the heap, is too long for so much garbage. */
+export function collectIfWorth(garbageBytes: number): boolean {
+  const isWorth = garbageBytes * 8 >= getHeapStatistics().used_heap_size;
+  if (isWorth) collect();
+  return isWorth;
+}
+
+function collect(): void {
+  if (collector === undefined) setFlagsFromString("--expose-gc");
+  (collector ??= runInNewContext("gc") as () => void)();
 }

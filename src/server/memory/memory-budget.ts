@@ -9,7 +9,7 @@ export const MIB = 1024 * 1024;
 
 /** What a server needs whatever its data is: its code, its heap, and the least for buffers. */
 const FIXED_BYTES = 144 * MIB;
-/** The data's share of the rest. The remainder is for sessions, watches, buffers and garbage. */
+/** The data's share of the rest. The remainder is for buffers and garbage. */
 const DATA_SHARE = 0.85;
 /** The data's least share of the whole. It applies below 204 MiB. */
 const DATA_SHARE_MIN = 0.25;

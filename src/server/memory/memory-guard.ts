@@ -1,6 +1,7 @@
 /**
  * Gives a leader's preparer the limit on the data, and tells people how near it is. When it is
- * near, the guard searches for the largest subtrees in the background.
+ * near, the guard searches for the largest subtrees in the background. On each server, it has the
+ * memory of deleted data collected.
  */
 import { setImmediate as turn } from "node:timers/promises";
 import type { Clock, Logger } from "../../base/index.ts";
@@ -9,6 +10,8 @@ import { findLargestSubtrees } from "../../tree/index.ts";
 import type { DataTree, MemoryRoomOptions, Subtree } from "../../tree/index.ts";
 import type { MemoryLimit } from "../../wire/index.ts";
 import type { RateLimitedLog } from "../limits/index.ts";
+import { UNIT_BYTES } from "./client-memory.ts";
+import { collectIfWorth } from "./garbage-watch.ts";
 import { MIB, footprintBytesMax } from "./memory-budget.ts";
 
 /** How much of the room for data is used, as the leader sees it. */
@@ -27,12 +30,16 @@ export interface DataRoom {
 export interface MemoryGuardOptions {
   /** Returns the smallest limit among the voters; undefined unless this server leads and guards. */
   readonly limit: () => MemoryLimit | undefined;
+  /** Returns the memory of connections and watches; on a leader, of the voter that has most. */
+  readonly clientBytes: () => number;
   readonly tree: () => DataTree;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly complaints: RateLimitedLog;
 }
 
+/** A session without its connection: its entries in the tree and in the leader's tracker. */
+const SESSION_BYTES = 256;
 const CHECK_EVERY_MS = 1000;
 /** The pause after a search, as a multiple of its duration. */
 const REST_FACTOR = 100;
@@ -40,7 +47,10 @@ const REST_FACTOR = 100;
 export class MemoryGuard implements MemoryRoomOptions {
   /** Requests that were refused since the start. */
   refusedCount = 0;
+  /** The memory of sessions and watches at the last check. */
+  clientBytes = 0;
   readonly #options: MemoryGuardOptions;
+  #collectedBytes = 0;
   #refusedBytes = 0;
   #largest: Subtree[] = [];
   #wasLow = false;
@@ -57,11 +67,15 @@ export class MemoryGuard implements MemoryRoomOptions {
     return limit === undefined ? Infinity : footprintBytesMax(limit.mib);
   }
 
+  get usedBytes(): number {
+    return this.#options.tree().footprintBytes + this.clientBytes;
+  }
+
   /** Undefined unless this server leads and guards. */
   get room(): DataRoom | undefined {
     const limit = this.#options.limit();
     if (limit === undefined) return undefined;
-    const usedBytes = this.#options.tree().footprintBytes;
+    const { usedBytes } = this;
     const maxBytes = footprintBytesMax(limit.mib);
     const isFull = usedBytes + this.#refusedBytes > maxBytes;
     const isLow = usedBytes >= maxBytes * LIMITS.dataRoomShare;
@@ -88,7 +102,13 @@ export class MemoryGuard implements MemoryRoomOptions {
 
   /** Updates the largest subtrees if that is due, and logs when the room becomes low or ample. */
   async check(): Promise<void> {
-    const { clock, logger } = this.#options;
+    const { clock, logger, tree, clientBytes } = this.#options;
+    const bytes = clientBytes() + tree().globalSessions.size * SESSION_BYTES;
+    this.clientBytes = bytes - (bytes % UNIT_BYTES);
+    const { droppedBytes } = tree().table.memory;
+    // The sum starts again with a new tree.
+    const garbageBytes = droppedBytes - this.#collectedBytes;
+    if (garbageBytes <= 0 || collectIfWorth(garbageBytes)) this.#collectedBytes = droppedBytes;
     const { room } = this;
     if (room?.state !== "full") this.#refusedBytes = 0;
     if (room === undefined || room.state === "ample") {

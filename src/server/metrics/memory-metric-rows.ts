@@ -4,7 +4,7 @@ import { counter, gauge, type MetricRow } from "./metric-row.ts";
 export const memoryRows: readonly MetricRow[] = [
   gauge(
     "ensemble_data_memory_bytes",
-    "Memory that the nodes and their ACLs count as",
+    "Memory that nodes, ACLs, sessions and watches count as",
     (at) => at.gauges.memory.usedBytes,
   ),
   gauge(

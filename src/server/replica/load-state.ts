@@ -66,7 +66,7 @@ export async function loadStateOrQuarantine(
   options: LoadOptions & { readonly othersHaveIt: boolean },
 ): Promise<LoadedState> {
   try {
-    const loaded = await loadState(storage, options, true);
+    const loaded = await loadState(storage, options);
     if (options.othersHaveIt || !storage.isQuarantined) return loaded;
     throw new StorageError(
       "corrupt-log",
@@ -110,18 +110,11 @@ function withInstructions(error: StorageError): StorageError {
   });
 }
 
-/**
- * @param isFirst whether the server has had no tree so far.
- * @throws StorageError when the history on the disk is incomplete.
- */
-export async function loadState(
-  storage: Storage,
-  options: LoadOptions,
-  isFirst = false,
-): Promise<LoadedState> {
+/** @throws StorageError when the history on the disk is incomplete. */
+export async function loadState(storage: Storage, options: LoadOptions): Promise<LoadedState> {
   setHashSecret(randomBytes(8));
   setLongCrc32(crc32);
-  const target = new TreeRecovery(options.reads353, isFirst);
+  const target = new TreeRecovery(options.reads353);
   const recovered = await storage.recover(target, options.recentCount, options.recentBytes);
   const { tree, mismatchCount, replayedCount, replayedBytes, hasGap, isSettling } = target;
   if (mismatchCount > 0) {

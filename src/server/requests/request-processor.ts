@@ -24,6 +24,7 @@ import { GentleClose } from "../clients/gentle-close.ts";
 import { withoutCreate2 } from "../clients/multi-stats.ts";
 import type { Feeds } from "../feeds/index.ts";
 import { RequestLimits, shareOfRequests, type RateLimitedLog } from "../limits/index.ts";
+import { ClientMemory } from "../memory/index.ts";
 import type { ServerMetrics } from "../metrics/index.ts";
 import { ConnectionStatistics } from "../metrics/statistics.ts";
 import type { EventRing } from "../past/index.ts";
@@ -73,6 +74,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
   readonly #connections = new Set<ClientConnection>();
   readonly #hold = new ClientPause(this.#connections);
   readonly closer = new GentleClose(this.#connections);
+  readonly clientMemory: ClientMemory = new ClientMemory(this);
   readonly #readOnly: ReadOnlyMode;
   #dirty: ClientConnection[] = [];
   #watches = new WatchTable();
@@ -128,8 +130,8 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
 
   /** Must be called once, before anything else. */
   attach(replica: Replica): void {
-    const { sessions } = this;
-    this.#attached = attachParts({ ...this.#options, replica, sessions, hold: this.#hold });
+    const parts = { replica, sessions: this.sessions, clientMemory: this.clientMemory };
+    this.#attached = attachParts({ ...this.#options, ...parts, hold: this.#hold });
     this.treeReplaced();
   }
 

@@ -19,6 +19,7 @@ import type { Id, QuorumPacket, TxnView } from "../../wire/index.ts";
 import type { LinkId, PeerEvent } from "../../zab/index.ts";
 import type { ClientConnection } from "../clients/client-connection.ts";
 import type { RateLimitedLog } from "../limits/index.ts";
+import type { ClientMemory } from "../memory/index.ts";
 import type { ServerMetrics } from "../metrics/index.ts";
 import type { Replica } from "../replica/replica.ts";
 import { HERE, type PlainPacket, type SessionService } from "../sessions/session-service.ts";
@@ -28,6 +29,7 @@ import { TtlNodeWarnings } from "./ttl-node-warnings.ts";
 export interface RequestRouterOptions {
   readonly replica: Replica;
   readonly sessions: SessionService;
+  readonly clientMemory: ClientMemory;
   readonly clock: Clock;
   readonly logger: Logger;
   /** Log for warnings that clients can cause at will. */
@@ -145,14 +147,15 @@ export class RequestRouter {
 
   /** Handles an event of the core; must be called for all events. */
   event(event: PeerEvent): void {
-    const { sessions } = this.#options;
+    const { sessions, clientMemory } = this.#options;
     if (event.kind === "packet") this.#receivePacket(event.link, event.packet);
     else if (event.kind === "revalidated") this.#revalidated(event.packet);
-    else if (event.kind === "touched") sessions.touchedElsewhere(event.data);
-    else if (event.kind === "session-moved") {
+    else if (event.kind === "touched") {
+      sessions.touchedElsewhere(clientMemory.takeFrom(event.sid, event.data));
+    } else if (event.kind === "session-moved") {
       if (!this.relay.movedAway(event.sessionId)) sessions.movedAway(event.sessionId);
     } else if (event.kind === "ping") {
-      const data = sessions.report();
+      const data = clientMemory.addTo(sessions.report());
       this.sendToLeader({ type: PacketType.ping, zxid: event.zxid, data });
     } else if (event.kind === "client-holder-synced") this.#tellWhatLeft(event);
     else if (event.kind === "role" && !event.serving) this.relay.reset();

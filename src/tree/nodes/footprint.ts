@@ -9,6 +9,8 @@ export const NODE_BYTES = 152;
 
 /** The part of that which stays after a deletion. Only another node can use it. */
 export const SPARE_ROW_BYTES = 128;
+/** The index keeps its part of that, also when a whole block of rows is freed. */
+export const SPARE_INDEX_BYTES = 16;
 
 export function nodeFootprint(pathUnits: number, dataLength: number, hasOwner: boolean): number {
   return NODE_BYTES + pathUnits + dataLength + (hasOwner ? ownedFootprint(pathUnits) : 0);

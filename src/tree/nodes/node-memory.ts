@@ -8,10 +8,9 @@
 import { copyData, dataLengthOf, type EncodedData, type JuteWriter } from "../../wire/index.ts";
 import { crc32UpdateView } from "../crc32.ts";
 import type { KeyedRows } from "./hash-index.ts";
-import { PageSource } from "./page-source.ts";
-import { PageTally } from "./page-tally.ts";
+import { PageSource, type Page } from "./page-source.ts";
 import type { PathKey } from "./path-key.ts";
-import { Slab, sizeClassOf, type SlabPage } from "./slabs.ts";
+import { Slab, sizeClassOf } from "./slabs.ts";
 import { NO_ROW, StatPages } from "./stat-pages.ts";
 import { STAT_ROW_BYTES } from "./stat-row.ts";
 
@@ -45,12 +44,11 @@ const SERIAL_AT = STAT_ROW_BYTES + 32;
 const ROW_BYTES = SERIAL_AT + 8;
 
 export class NodeMemory implements KeyedRows<PathKey> {
-  readonly source = new PageSource();
-  readonly rows = new StatPages(ROW_BYTES, this.source);
-  readonly pages = new PageTally();
+  readonly rows = new StatPages(ROW_BYTES);
   /** See `nodeKind`. */
   readonly reads353: boolean;
   readonly #families = new StatPages(FAMILY_BYTES);
+  readonly #source = new PageSource();
   readonly #slabs: Slab[] = [];
   #lastSerial = 0;
   /** Offset of the record in the page that `#locate` returned last. */
@@ -63,6 +61,11 @@ export class NodeMemory implements KeyedRows<PathKey> {
   /** The serial of the newest node. */
   get lastSerial(): number {
     return this.#lastSerial;
+  }
+
+  /** The sum of all memory that was left to the garbage collector. */
+  get droppedBytes(): number {
+    return this.#source.droppedBytes + this.rows.droppedBytes;
   }
 
   /** Returns the row of a new node, whose stat and links are all 0. Copies path and data. */
@@ -208,7 +211,7 @@ export class NodeMemory implements KeyedRows<PathKey> {
   }
 
   /** Returns the page of a node's record, and sets `#at`. */
-  #locate(row: number): SlabPage {
+  #locate(row: number): Page {
     const view = this.rows.pageOf(row);
     const at = this.rows.offsetOf(row);
     const slab = this.#slabs[view.getInt32(at + Field.sizeClass, true)]!;
@@ -217,9 +220,9 @@ export class NodeMemory implements KeyedRows<PathKey> {
     return slab.pageOf(slot);
   }
 
-  #takeSlot(row: number, sizeClass: number): SlabPage {
+  #takeSlot(row: number, sizeClass: number): Page {
     const slabs = this.#slabs;
-    while (slabs.length <= sizeClass) slabs.push(new Slab(slabs.length, this.pages, this.source));
+    while (slabs.length <= sizeClass) slabs.push(new Slab(slabs.length, this.#source));
     this.set(row, Field.slot, slabs[sizeClass]!.take(row));
     this.set(row, Field.sizeClass, sizeClass);
     return this.#locate(row);

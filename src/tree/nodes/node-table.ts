@@ -7,6 +7,7 @@
 import { encodeData, type EncodedData } from "../../wire/index.ts";
 import { Listings } from "../reads/listings.ts";
 import { ChildCursor } from "./child-cursor.ts";
+import { SPARE_INDEX_BYTES, SPARE_ROW_BYTES } from "./footprint.ts";
 import { HashIndex } from "./hash-index.ts";
 import { Family, Field, NodeMemory } from "./node-memory.ts";
 import { PathKey, hashSecret } from "./path-key.ts";
@@ -39,7 +40,13 @@ export class NodeTable {
 
   /** The rows that deleted nodes have left for new ones. */
   get spareRows(): number {
-    return this.#sizeMax - this.#size;
+    return this.memory.rows.spareRows;
+  }
+
+  /** The memory that deleted nodes have left for new ones. */
+  get spareBytes(): number {
+    const freedRows = this.#sizeMax - this.#size - this.spareRows;
+    return this.spareRows * SPARE_ROW_BYTES + freedRows * SPARE_INDEX_BYTES;
   }
 
   /** Returns the node at `path`; both "/" and "" mean the root. */

@@ -6,20 +6,13 @@
  * freed. So memory follows the records that exist, in whatever order they came and went. A slot
  * begins with the number of its owner, who has to learn of such a move.
  */
-import { PageSource } from "./page-source.ts";
-import { PageTally } from "./page-tally.ts";
+import { PageSource, type Page } from "./page-source.ts";
 import { NO_ROW } from "./stat-pages.ts";
 
 const PAGE_BYTES = 128 * 1024;
 const OWNER_BYTES = 4;
-/** Longer records are copied by calls that are slow on shared memory. */
-const SHARED_SLOT_BYTES_MAX = 256;
-
-/** Two views of the same bytes. */
-export interface SlabPage {
-  readonly bytes: Buffer;
-  readonly view: DataView;
-}
+/** A slab of longer slots does not keep its last page: there are hundreds of such slabs. */
+const KEPT_SLOT_BYTES_MAX = 256;
 
 /** Returns the class of a record's length. Each doubling above 256 bytes has 32 classes. */
 export function sizeClassOf(recordBytes: number): number {
@@ -37,14 +30,12 @@ function slotBytesOf(sizeClass: number): number {
 export class Slab {
   readonly #slotBytes: number;
   readonly #slotsPerPage: number;
-  readonly #pages: SlabPage[] = [];
-  readonly #tally: PageTally;
+  readonly #pages: Page[] = [];
   readonly #source: PageSource;
   #count = 0;
 
-  constructor(sizeClass: number, tally = new PageTally(), source = new PageSource()) {
+  constructor(sizeClass: number, source = new PageSource()) {
     this.#source = source;
-    this.#tally = tally;
     this.#slotBytes = slotBytesOf(sizeClass);
     this.#slotsPerPage = Math.max(1, Math.floor(PAGE_BYTES / this.#slotBytes));
   }
@@ -56,7 +47,9 @@ export class Slab {
   /** Hands out a slot, whose content is undefined. */
   take(owner: number): number {
     const slot = this.#count;
-    if (slot === this.#pages.length * this.#slotsPerPage) this.#addPage();
+    if (slot === this.#pages.length * this.#slotsPerPage) {
+      this.#pages.push(this.#source.take(this.#slotsPerPage * this.#slotBytes));
+    }
     this.#count += 1;
     this.pageOf(slot).view.setInt32(this.offsetOf(slot) - OWNER_BYTES, owner);
     return slot;
@@ -67,10 +60,10 @@ export class Slab {
     const last = --this.#count;
     const owner = slot === last ? NO_ROW : this.#move(last, slot);
     // Half a page of slack keeps a record that comes and goes from costing a page each time.
-    const keptSlots = this.#count + (this.#slotsPerPage >> 1);
+    const isIdle = last === 0 && this.#slotBytes > KEPT_SLOT_BYTES_MAX;
+    const keptSlots = isIdle ? 0 : last + (this.#slotsPerPage >> 1);
     if (keptSlots <= (this.#pages.length - 1) * this.#slotsPerPage) {
-      this.#pages.pop();
-      this.#tally.count(this.#slotsPerPage * this.#slotBytes, -1);
+      this.#source.giveBack(this.#pages.splice(-1)[0]!);
     }
     return owner;
   }
@@ -81,7 +74,7 @@ export class Slab {
     });
   }
 
-  pageOf(slot: number): SlabPage {
+  pageOf(slot: number): Page {
     return this.#pages[(slot / this.#slotsPerPage) | 0]!;
   }
 
@@ -90,16 +83,6 @@ export class Slab {
     // The same division as in `pageOf`, which the compiler then makes once.
     const perPage = this.#slotsPerPage;
     return (slot - ((slot / perPage) | 0) * perPage) * this.#slotBytes + OWNER_BYTES;
-  }
-
-  #addPage(): void {
-    const length = this.#slotsPerPage * this.#slotBytes;
-    const isShared = this.#source.isShared && this.#slotBytes <= SHARED_SLOT_BYTES_MAX;
-    const bytes = isShared
-      ? Buffer.from(this.#source.take(length))
-      : Buffer.allocUnsafeSlow(length);
-    this.#pages.push({ bytes, view: new DataView(bytes.buffer, bytes.byteOffset, length) });
-    this.#tally.count(length, 1);
   }
 
   #move(source: number, target: number): number {

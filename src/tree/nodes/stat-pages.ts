@@ -2,51 +2,70 @@
  * Memory for the numbers of nodes: rows of bytes in pages outside the JavaScript heap. As fields of
  * an object, the same numbers would take twice the memory, because each 64-bit number is an object
  * of its own. Every garbage collection would also have to visit them. A row never moves. Rows that
- * are given back are reused; pages live as long as the `StatPages` object.
+ * are given back are reused, those of the first blocks first, so that later blocks can empty.
  */
-import { PageSource } from "./page-source.ts";
+import { MAPPED_BYTES, SMALL_BYTES } from "./page-source.ts";
 
 export const NO_ROW = 0;
 
 const PAGE_BITS = 10;
 const ROWS_PER_PAGE = 1 << PAGE_BITS;
-/**
- * Pages are allocated together. Single ones would lie between the pages of records, and cut the
- * memory that those leave into pieces too small for a long value.
- */
-const PAGES_AT_ONCE_MAX = 64;
+
+/** Pages that share a buffer. */
+interface Block {
+  readonly firstRow: number;
+  readonly endRow: number;
+  /** The first row that was never handed out. */
+  freshRow: number;
+  /** The row given back last. Its first bytes hold the number of the row given back before it. */
+  firstFree: number;
+  usedRows: number;
+}
 
 /** Rows of one size, by number. */
 export class StatPages {
+  /** Rows that were given back, and still take memory. */
+  spareRows = 0;
+  /** The sum of all memory that was left to the garbage collector. */
+  droppedBytes = 0;
   readonly #rowBytes: number;
-  readonly #source: PageSource;
   readonly #pages: DataView[] = [];
-  /** The highest row that has been handed out. */
-  #lastRow = NO_ROW;
-  /** The row given back last. Its first bytes hold the number of the row given back before it. */
-  #firstFree = NO_ROW;
+  readonly #blocks: Block[] = [];
+  /** The blocks before this one are full. */
+  #open = 0;
 
-  constructor(rowBytes: number, source = new PageSource()) {
-    this.#source = source;
+  constructor(rowBytes: number) {
     this.#rowBytes = rowBytes;
   }
 
   /** Hands out a row and returns its number. The content of the row is undefined. */
   take(): number {
-    const row = this.#firstFree;
-    if (row !== NO_ROW) {
-      this.#firstFree = this.pageOf(row).getInt32(this.offsetOf(row));
+    for (; ; this.#open++) {
+      const block = this.#blocks[this.#open] ?? this.#addBlock();
+      const row = block.firstFree;
+      if (row === NO_ROW && block.freshRow === block.endRow) continue;
+      block.usedRows += 1;
+      if (row === NO_ROW) return block.freshRow++;
+      block.firstFree = this.pageOf(row).getInt32(this.offsetOf(row));
+      this.spareRows -= 1;
       return row;
     }
-    this.#lastRow += 1;
-    if (this.#lastRow >> PAGE_BITS === this.#pages.length) this.#addPages();
-    return this.#lastRow;
   }
 
-  /** Takes back a row, and overwrites its first four bytes. */
+  /** Takes back a row, and overwrites its first four bytes. All of it may become zeros. */
   giveBack(row: number): void {
-    this.pageOf(row).setInt32(this.offsetOf(row), this.#firstFree);
-    this.#firstFree = row;
+    let index = this.#blocks.length - 1;
+    while (this.#blocks[index]!.firstRow > row) index -= 1;
+    const block = this.#blocks[index]!;
+    this.pageOf(row).setInt32(this.offsetOf(row), block.firstFree);
+    block.firstFree = row;
+    this.#open = Math.min(this.#open, index);
+    this.spareRows += 1;
+    const touchedRows = block.freshRow - block.firstRow;
+    if (--block.usedRows > 0 || touchedRows * this.#rowBytes < SMALL_BYTES) return;
+    this.spareRows -= touchedRows;
+    this.droppedBytes += touchedRows * this.#rowBytes;
+    this.#blocks[index] = this.#makeBlock(block.firstRow, block.endRow);
   }
 
   /** Returns the page of a row that has been handed out. */
@@ -59,12 +78,23 @@ export class StatPages {
     return (row & (ROWS_PER_PAGE - 1)) * this.#rowBytes;
   }
 
-  #addPages(): void {
-    const count = Math.min(Math.max(1, this.#pages.length), PAGES_AT_ONCE_MAX);
+  #addBlock(): Block {
+    const firstRow = this.#pages.length * ROWS_PER_PAGE;
+    const isSmall = 2 * firstRow * this.#rowBytes <= SMALL_BYTES;
+    const rows = isSmall ? Math.max(1, firstRow) : MAPPED_BYTES / this.#rowBytes;
+    const endRow = firstRow + Math.ceil(rows / ROWS_PER_PAGE) * ROWS_PER_PAGE;
+    const block = this.#makeBlock(firstRow, endRow);
+    this.#blocks.push(block);
+    return block;
+  }
+
+  /** Gives these rows a new buffer. A large one takes no memory until it is written to. */
+  #makeBlock(firstRow: number, endRow: number): Block {
     const pageBytes = ROWS_PER_PAGE * this.#rowBytes;
-    const buffer = this.#source.take(count * pageBytes);
-    for (let at = 0; at < buffer.byteLength; at += pageBytes) {
-      this.#pages.push(new DataView(buffer, at, pageBytes));
+    const buffer = new ArrayBuffer((endRow - firstRow) * this.#rowBytes);
+    for (let at = 0, page = firstRow >> PAGE_BITS; at < buffer.byteLength; at += pageBytes) {
+      this.#pages[page++] = new DataView(buffer, at, pageBytes);
     }
+    return { firstRow, endRow, freshRow: Math.max(1, firstRow), firstFree: NO_ROW, usedRows: 0 };
   }
 }

@@ -44,6 +44,8 @@ export class PathWatches<Watcher extends Counted> {
   /** A list stays until `removeWatcher`, because most clients set a fired watch again. */
   readonly #byWatcher = new Map<Watcher, WatchList<Watcher>>();
   count = 0;
+  /** The sum of the lengths of all watches' paths. */
+  pathUnits = 0;
 
   get pathCount(): number {
     return this.#byPath.size;
@@ -120,6 +122,7 @@ export class PathWatches<Watcher extends Counted> {
     else list.last.next = watch;
     list.last = watch;
     this.count += 1;
+    this.pathUnits += path.length;
     watcher.meter?.countWatches(1);
     return watch;
   }
@@ -133,6 +136,7 @@ export class PathWatches<Watcher extends Counted> {
     // An old watch that is garbage must not keep young ones alive.
     watch.previous = watch.next = null;
     this.count -= 1;
+    this.pathUnits -= watch.path.length;
     list.watcher.meter?.countWatches(-1);
   }
 }

@@ -62,6 +62,10 @@ export class WatchTable {
     return this.#all().reduce((sum, table) => sum + table.count, 0);
   }
 
+  get pathUnits(): number {
+    return this.#all().reduce((sum, table) => sum + table.pathUnits, 0);
+  }
+
   /** Number of watched paths; a path counts once for each kind of watch. */
   get pathCount(): number {
     return this.#all().reduce((sum, table) => sum + table.pathCount, 0);

@@ -135,7 +135,7 @@ export class NodeWrites {
     if (!isVersion(op.version, node.version)) return ErrorCode.badVersion;
     const version = nextVersion(node.version);
     if (!this.limits.allowsLength(path, length, null)) return ErrorCode.badArguments;
-    if (!this.memory.takeData(path, length, growth)) return ErrorCode.quotaExceeded;
+    if (!this.memory.takeData(path, growth)) return ErrorCode.quotaExceeded;
     this.limits.grew(request.zxid, path, growth);
     this.changes.setData(node, op, version, request);
     this.output.setData(OpCode.setData, path, op, version);

@@ -11,6 +11,8 @@ import type { ServerProcess } from "../../support/processes/server-process.ts";
 export interface Memory {
   /** Objects and buffers that can still be reached. */
   readonly liveBytes: number;
+  /** The objects among them. */
+  readonly heapBytes: number;
   /**
    * Resident memory, as the kernel counts it. Freed memory returns to the kernel late, or in part.
    */
@@ -19,7 +21,7 @@ export interface Memory {
 
 const COLLECTIONS = 3;
 const PAUSE_MS = 200;
-const LIVE = "(({ heapUsed, external }) => heapUsed + external)(process.memoryUsage())";
+const USAGE = { expression: "process.memoryUsage()", returnByValue: true };
 
 export async function settledMemory({ pid, logPath }: ServerProcess): Promise<Memory> {
   const listening = [...readFileSync(logPath, "utf8").matchAll(/listening on (ws:\S+)/gu)];
@@ -35,12 +37,17 @@ export async function settledMemory({ pid, logPath }: ServerProcess): Promise<Me
     // Another thread returns pages to the kernel, which takes a moment.
     await sleep(PAUSE_MS);
   }
-  const answer = await ask(inspector, "Runtime.evaluate", { expression: LIVE });
+  const answer = await ask(inspector, "Runtime.evaluate", USAGE);
   inspector.close();
-  const { result } = JSON.parse(answer) as { result: { result: { value: number } } };
+  const { result } = JSON.parse(answer) as { result: { result: { value: NodeJS.MemoryUsage } } };
+  const { heapUsed: heapBytes, external } = result.result.value;
+  return { liveBytes: heapBytes + external, heapBytes, residentBytes: residentBytesOf(pid) };
+}
+
+export function residentBytesOf(pid: number): number {
   const resident = /^VmRSS:\s+(\d+) kB$/mu.exec(readFileSync(`/proc/${pid}/status`, "utf8"))?.[1];
   if (resident === undefined) throw new Error(`The kernel does not say how large ${pid} is`);
-  return { liveBytes: result.result.value, residentBytes: Number(resident) * 1024 };
+  return Number(resident) * 1024;
 }
 
 /**

@@ -19,7 +19,7 @@ import { OPEN_ACL_INDEX } from "../../../src/tree/access/acl-table.ts";
 import type { PastAcls } from "../../../src/tree/access/past-acls.ts";
 import type { TreeDigest } from "../../../src/tree/digest.ts";
 import { rankParents, type BusyParent } from "../../../src/tree/nodes/child-counter.ts";
-import { NODE_BYTES, SPARE_ROW_BYTES } from "../../../src/tree/nodes/footprint.ts";
+import { NODE_BYTES } from "../../../src/tree/nodes/footprint.ts";
 import { nodeKind, type NodeKind } from "../../../src/tree/nodes/node-kind.ts";
 import { NodeStore, type TreeListener } from "./node-store.ts";
 import type { NodeTable } from "../../../src/tree/nodes/node-table.ts";
@@ -90,7 +90,7 @@ export class DataTree implements SnapshotSource {
   get footprintBytes(): number {
     const { approximateBytes, nodes, ephemerals, acls } = this.#store;
     const onHeap = ephemerals.footprintBytes + acls.footprintBytes;
-    return approximateBytes + nodes.size * NODE_BYTES + nodes.spareRows * SPARE_ROW_BYTES + onHeap;
+    return approximateBytes + nodes.size * NODE_BYTES + nodes.spareBytes + onHeap;
   }
 
   /** Paths of containers and TTL nodes, which the leader may delete without a client's request. */

@@ -17,6 +17,8 @@ import type { PendingNode } from "./pending-node.ts";
 export interface MemoryRoomOptions {
   /** The most that the footprint may grow to; it may change at any time. */
   readonly footprintBytesMax: number;
+  /** The part of that which sessions and watches take. They never keep out a small change. */
+  readonly clientBytes?: number;
   /** Called for each refused request, with the first path that it would have grown. */
   refused(path: string, growthBytes: number): void;
 }
@@ -43,7 +45,6 @@ export class MemoryRoom {
   /** The request that is being prepared. */
   #growth = 0;
   #nodes = 0;
-  #longestBytes = 0;
   #isSmall = true;
   #isMulti = false;
   #grownPath: string | undefined;
@@ -62,7 +63,6 @@ export class MemoryRoom {
   begin(isMulti: boolean): void {
     this.#growth = 0;
     this.#nodes = 0;
-    this.#longestBytes = 0;
     this.#isSmall = true;
     this.#isMulti = isMulti;
     this.#grownPath = undefined;
@@ -74,15 +74,11 @@ export class MemoryRoom {
     const isPassing = kind === NodeKind.ephemeral || kind === NodeKind.container;
     const bytes = nodeFootprint(path.length, dataLength, owner !== 0n);
     this.#nodes += 1;
-    this.#longestBytes = Math.max(this.#longestBytes, dataLength);
     return this.#take(path, bytes, isPassing && dataLength <= SMALL_DATA_BYTES);
   }
 
   /** Counts the growth of a value, which may be negative; returns false if there is no room. */
-  takeData({ path, dataLength }: Pick<PendingNode, "path" | "dataLength">, bytes: number): boolean {
-    if (bytes > SMALL_GROWTH_BYTES) {
-      this.#longestBytes = Math.max(this.#longestBytes, dataLength + bytes);
-    }
+  takeData({ path }: Pick<PendingNode, "path">, bytes: number): boolean {
     return this.#take(path, bytes, bytes <= SMALL_GROWTH_BYTES);
   }
 
@@ -103,10 +99,9 @@ export class MemoryRoom {
     const before = this.#footprintWith(0, 0);
     const after = this.#footprintWith(this.#growth, this.#nodes);
     if (after <= before) return true;
-    const max = this.#options.footprintBytesMax * (this.#isSmall ? 1 + RESERVE_SHARE : 1);
-    const lost = this.#tree.table.memory.pages.lostFor(this.#longestBytes);
-    if (after + lost <= max) return true;
-    this.#options.refused(this.#grownPath ?? "/", after + lost - before);
+    const { footprintBytesMax: max, clientBytes = 0 } = this.#options;
+    if (after <= (this.#isSmall ? max * (1 + RESERVE_SHARE) : max - clientBytes)) return true;
+    this.#options.refused(this.#grownPath ?? "/", after - before);
     return false;
   }
 
