@@ -261,8 +261,7 @@ export interface ServerConfig {
   /** How servers log in to each other; null when they do not. */
   readonly quorumSasl: QuorumSaslSettings | null;
   /**
-   * Whether ClickHouse Keeper's operations are supported; only possible if no member is a ZooKeeper
-   * server.
+   * Whether ClickHouse Keeper's operations are supported; its writes need an Ensemble leader.
    * @default false
    */
   readonly clickHouse: boolean;

@@ -16,6 +16,7 @@ export { setHashSecret } from "./nodes/path-key.ts";
 export { isReadOp, isWriteOp } from "./operation-kinds.ts";
 export { figure, formatQuotaFigures, parseQuotaFigures } from "./quota-figures.ts";
 export type { QuotaFigures } from "./quota-figures.ts";
+export type { KeeperOptions } from "./reads/keeper-reads.ts";
 export { findLargestSubtrees, type Subtree } from "./reads/largest-subtrees.ts";
 export type { ReplyRest } from "./reads/listings.ts";
 export { ReadService, type ReadContext } from "./reads/reads.ts";

@@ -60,6 +60,12 @@ export interface ServerExtensions {
   readonly proposedConfig?: string | undefined;
   /** The sender's own history, with its branch. Servers up to 0.2.0 send none. */
   readonly standing?: Standing | undefined;
+  /** From a learner: it offers ClickHouse's writes. From a leader: it does them. @default false */
+  readonly hasKeeperOps?: boolean;
+  /** Sent by a leader: it creates TTL nodes. @default false */
+  readonly hasTtlNodes?: boolean;
+  /** Sent by a leader: the limit of another learner, if it is below `frameBytesMax`. */
+  readonly leastFrameBytes?: number | undefined;
 }
 
 const MAGIC = 0x454e534d;
@@ -86,12 +92,16 @@ const TAKES_RUNS_BIT = 2048;
 const PROPOSED_CONFIG_BIT = 4096;
 /** A string follows: the standing, as JSON. */
 const STANDING_BIT = 8192;
+const KEEPER_OPS_BIT = 16_384;
+const TTL_NODES_BIT = 32_768;
+/** An int follows: the longest request that all learners accept, in bytes. */
+const LEAST_FRAME_BYTES_BIT = 65_536;
 
 /** Appends the extensions; writes nothing if there are none. */
 export function writeExtensions(writer: JuteWriter, extensions: ServerExtensions): void {
   const { knowsHandOver, takesProgress, ensembleId, history, frameBytesMax, wantsLog } = extensions;
   const { historyId, memoryLimits, incarnation, fenced, comparesTrees, takesRuns } = extensions;
-  const { proposedConfig, standing } = extensions;
+  const { proposedConfig, standing, hasKeeperOps, hasTtlNodes, leastFrameBytes } = extensions;
   const mask =
     (knowsHandOver === true ? KNOWS_HAND_OVER_BIT : 0) |
     (takesProgress === true ? TAKES_PROGRESS_BIT : 0) |
@@ -106,7 +116,10 @@ export function writeExtensions(writer: JuteWriter, extensions: ServerExtensions
     (comparesTrees === true ? COMPARES_TREES_BIT : 0) |
     (takesRuns === true ? TAKES_RUNS_BIT : 0) |
     (proposedConfig === undefined ? 0 : PROPOSED_CONFIG_BIT) |
-    (standing === undefined ? 0 : STANDING_BIT);
+    (standing === undefined ? 0 : STANDING_BIT) |
+    (hasKeeperOps === true ? KEEPER_OPS_BIT : 0) |
+    (hasTtlNodes === true ? TTL_NODES_BIT : 0) |
+    (leastFrameBytes === undefined ? 0 : LEAST_FRAME_BYTES_BIT);
   if (mask === 0) return;
   writer.writeInt(MAGIC);
   writer.writeInt(mask);
@@ -125,6 +138,7 @@ export function writeExtensions(writer: JuteWriter, extensions: ServerExtensions
   }
   if (proposedConfig !== undefined) writer.writeString(proposedConfig);
   if (standing !== undefined) writer.writeString(formatStanding(standing));
+  if (leastFrameBytes !== undefined) writer.writeInt(leastFrameBytes);
 }
 
 /**
@@ -159,6 +173,9 @@ export function readExtensions(reader: JuteReader): ServerExtensions {
     ...((mask & TAKES_RUNS_BIT) === 0 ? {} : { takesRuns: true }),
     ...(proposedConfig === null ? {} : { proposedConfig }),
     ...(standing === null ? {} : { standing: parseStanding(standing) }),
+    ...((mask & KEEPER_OPS_BIT) === 0 ? {} : { hasKeeperOps: true }),
+    ...((mask & TTL_NODES_BIT) === 0 ? {} : { hasTtlNodes: true }),
+    ...((mask & LEAST_FRAME_BYTES_BIT) === 0 ? {} : { leastFrameBytes: readFrameLimit(reader) }),
   };
 }
 

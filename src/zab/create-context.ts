@@ -3,6 +3,7 @@ import { assert } from "../base/index.ts";
 import { plainVolume, runOf, zxidEpoch, type Run } from "../wire/index.ts";
 import { Configurations } from "./configurations.ts";
 import { MasterRotation } from "./following/master-rotation.ts";
+import { Features } from "./features.ts";
 import { FrameLimits } from "./frame-limits.ts";
 import { History } from "./history.ts";
 import { RenewalPace } from "./leading/renewal-pace.ts";
@@ -38,6 +39,7 @@ export function createContext(options: PeerOptions, outbox: Outbox): PeerContext
     timing,
     learnerLimits: options.learnerLimits ?? defaultLearnerLimits,
     frameLimits: options.frameLimits ?? new FrameLimits(),
+    features: new Features(options.features),
     memoryLimits: new MemoryLimits(sid, options.memoryLimitMiB),
     comparesTrees: options.comparesTrees ?? false,
     observers,

@@ -9,7 +9,7 @@
  *
  * The core only keeps the limits; the code that turns requests into transactions checks them.
  */
-import type { ServerExtensions } from "../wire/index.ts";
+import { decodeLeaderInfo, encodeLeaderInfo, type ServerExtensions } from "../wire/index.ts";
 
 export class FrameLimits {
   /** This server's own limit, in bytes. */
@@ -17,6 +17,8 @@ export class FrameLimits {
   readonly #zookeepers: number;
   /** The limit while this server follows a leader: the lower one of the two. */
   #ofLeader: number | undefined;
+  /** A lower limit that the leader has reported of another learner. The leader enforces it. */
+  #ofOthers: number | undefined;
   readonly #ofLearners = new Map<bigint, number>();
   /** The lowest limit of this server and its learners. */
   #least: number;
@@ -42,14 +44,36 @@ export class FrameLimits {
     return limit === Infinity ? undefined : limit;
   }
 
+  /** The longest request that the whole ensemble takes, as far as this server knows. */
+  get ofEnsemble(): number {
+    return Math.min(this.inForce, this.#ofOthers ?? Infinity);
+  }
+
+  /** The limit of the ensemble, if it is below `told`. */
+  get toldLeast(): number | undefined {
+    return this.ofEnsemble < (this.told ?? Infinity) ? this.ofEnsemble : undefined;
+  }
+
+  /** The body of a PING. It repeats `toldLeast`, which changes when learners join. */
+  get pingBody(): Buffer | null {
+    const leastFrameBytes = this.toldLeast;
+    return leastFrameBytes === undefined ? null : encodeLeaderInfo({ leastFrameBytes });
+  }
+
+  /** @throws WireError if the body of the leader's PING is malformed. */
+  receivePing(body: Buffer | null): void {
+    this.#ofOthers = decodeLeaderInfo(body).leastFrameBytes;
+  }
+
   /** Drops the limit of the former leader, because this server begins to lead. */
   lead(): void {
-    this.#ofLeader = undefined;
+    this.#ofLeader = this.#ofOthers = undefined;
   }
 
   /** Applies the limit that the leader of this server has reported. */
   follow(said: ServerExtensions): void {
     this.#ofLeader = Math.min(this.own, this.#limitOf(said));
+    this.#ofOthers = said.leastFrameBytes;
   }
 
   /** Adds the limit of a learner that joins. */

@@ -8,6 +8,7 @@ import type { Ineligibility, LinkPacket, Run, VolumeRecord } from "../wire/index
 import type { Configurations } from "./configurations.ts";
 import type { Candidate } from "./election/vote.ts";
 import type { MasterRotation } from "./following/master-rotation.ts";
+import type { Features } from "./features.ts";
 import type { FrameLimits } from "./frame-limits.ts";
 import type { History } from "./history.ts";
 import type { RenewalPace } from "./leading/renewal-pace.ts";
@@ -27,6 +28,7 @@ export interface PeerContext {
   readonly timing: PeerTiming;
   readonly learnerLimits: LearnerLimits;
   readonly frameLimits: FrameLimits;
+  readonly features: Features;
   readonly memoryLimits: MemoryLimits;
   readonly comparesTrees: boolean;
   readonly observers: ObserverOptions;

@@ -4,6 +4,7 @@
  */
 import type { Logger } from "../base/index.ts";
 import type { VolumeRecord } from "../wire/index.ts";
+import type { FeatureSet } from "./features.ts";
 import type { FrameLimits } from "./frame-limits.ts";
 import type { HistoryLimits } from "./history.ts";
 import type { Membership } from "./membership.ts";
@@ -100,6 +101,8 @@ export interface PeerOptions {
   readonly learnerLimits?: LearnerLimits;
   /** Updated by the peer. @default no limits */
   readonly frameLimits?: FrameLimits;
+  /** The optional writes in this server's settings. @default none */
+  readonly features?: FeatureSet;
   /** The memory that this server may use. @default no limit */
   readonly memoryLimitMiB?: number | undefined;
   /** Whether the driver answers a `DigestRequest`. @default false */

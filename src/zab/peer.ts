@@ -15,6 +15,7 @@ import { createContext } from "./create-context.ts";
 import { DiskOps } from "./disk-ops.ts";
 import { RoleSearch } from "./election/role-search.ts";
 import type { Candidate, Vote } from "./election/vote.ts";
+import type { FeatureSet } from "./features.ts";
 import { addFences, isFenced } from "./fences.ts";
 import { Follower } from "./following/follower.ts";
 import type { History } from "./history.ts";
@@ -139,6 +140,11 @@ export class Peer {
   /** The smallest memory limit among the voters. Only a leader's is up to date. */
   get leastMemory(): MemoryLimit | undefined {
     return this.#context.memoryLimits.least(this.#context.voters);
+  }
+
+  /** The optional writes that the leader does. */
+  get features(): FeatureSet {
+    return this.#context.features.inForce;
   }
 
   /** A newer configuration that was proposed and is not known to be committed. */

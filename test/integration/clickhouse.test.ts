@@ -1,8 +1,12 @@
 /** ClickHouse Keeper's operations over the wire, on a follower, and their refusal by default. */
-import { describe, expect, test } from "vitest";
+import { appendFile } from "node:fs/promises";
+import { describe, expect, onTestFinished, test } from "vitest";
 import { ErrorCode, KeeperOpCode, OpCode, type JuteWriter } from "../../src/wire/index.ts";
 import { RawClient, body, dataOf, pathOf } from "./support/raw-client.ts";
 import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
+import { readOffer, tryCheck } from "../support/clients/keeper-probe.ts";
+import { RawSession } from "../support/clients/raw-session.ts";
+import { eventually } from "../support/eventually.ts";
 
 const removal = (path: string) => (writer: JuteWriter) => {
   writer.writeString(path);
@@ -45,6 +49,24 @@ describe("A server", () => {
     } finally {
       await ensemble.dispose();
     }
+  });
+
+  test("announces the features and the longest request of the ensemble, not its own", async () => {
+    const ensemble = await TestEnsemble.layOut(3, { syncLimit: 20 });
+    onTestFinished(() => ensemble.dispose());
+    const own = "ensemble.clickhouse=true\nextendedTypesEnabled=true\njute.maxbuffer=4000000\n";
+    const lines = [own, "jute.maxbuffer=3000000\n", "jute.maxbuffer=2000000\n"];
+    for (const { id, zooCfgPath } of ensemble.members) await appendFile(zooCfgPath, lines[id - 1]!);
+    await ensemble.start("ensemble", [1, 2]);
+    expect(await ensemble.whenLed([1, 2])).toBe(2);
+    const session = await RawSession.open({ port: ensemble.clientPort(1), timeoutMs: 10_000 });
+    const offer = { readsMany: true, checksAbsence: true, createsTtl: false };
+    expect(await readOffer(session)).toEqual({ ...offer, requestBytesMax: 3_000_000 });
+    expect(await tryCheck(ensemble.clientPort(1))).toEqual([ErrorCode.ok, ErrorCode.ok]);
+    await ensemble.start("ensemble", 3);
+    const isLower = async () => (await readOffer(session)).requestBytesMax === 2_000_000;
+    await eventually("the limit of the third server is announced", isLower);
+    await session.close();
   });
 
   test("refuses ClickHouse Keeper's operations by default", async () => {

@@ -54,7 +54,7 @@ export const CLIENT_KEYS: readonly ConfigKey[] = [
     name: "ensemble.clickhouse",
     kind: "boolean",
     default: "false",
-    doc: "Whether to support ClickHouse Keeper's operations; not with ZooKeeper members.",
+    doc: "Whether to support ClickHouse Keeper's operations; its writes need an Ensemble leader.",
   },
   {
     name: "ensemble.clientWorkers",

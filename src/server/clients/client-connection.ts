@@ -334,7 +334,7 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
   /** Whether a request becomes a transaction. Closing a local session does not. */
   #isReplicated(type: number): boolean {
     if (this.isLocal && type === OpCode.closeSession) return false;
-    return isWriteOp(type, this.#gate.clickHouse);
+    return isWriteOp(type, this.#gate.takesKeeperWrites);
   }
 
   /** Answers a request that this server can answer alone. */

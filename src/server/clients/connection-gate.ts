@@ -33,8 +33,9 @@ export interface ConnectionGate<Connection> {
   readonly limits: RequestLimits;
   readonly accounts: Accounts;
   readonly traffic: Traffic;
-  /** Whether the operations of ClickHouse Keeper are supported. */
+  /** Whether the reads of ClickHouse Keeper are supported, and its writes. */
   readonly clickHouse: boolean;
+  readonly takesKeeperWrites?: boolean;
   readonly metrics: ServerMetrics;
   readonly authenticator: ClientAuthenticator;
   /** Undefined without an audit log. */

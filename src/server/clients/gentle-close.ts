@@ -26,7 +26,12 @@ export class GentleClose {
     this.hasBegun = true;
     const all = [...this.#connections];
     for (const connection of all) if (connection.isConnecting) connection.destroy();
-    await Promise.all(all.filter(({ isOpen }) => isOpen).map((one) => this.#close(one)));
+    await this.close(all);
+  }
+
+  /** Resolves when those of `connections` that have a session are closed. */
+  async close(connections: readonly ClientConnection[]): Promise<void> {
+    await Promise.all(connections.filter(({ isOpen }) => isOpen).map((one) => this.#close(one)));
   }
 
   /** Ends the connections that have all answers. Call it in each turn in which output may leave. */

@@ -64,6 +64,7 @@ export function createPeer(options: CreatePeerOptions): Peer {
       diffsMax: config.maxConcurrentDiffSyncs,
     },
     frameLimits,
+    features: { hasKeeperOps: config.clickHouse, hasTtlNodes: config.extendedTypesEnabled },
     historyLimits: { entriesMax: config.commitLogCount, bytesMax: historyBytesMax(config, budget) },
     memoryLimitMiB: budget.limitMiB,
     comparesTrees: true,

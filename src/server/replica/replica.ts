@@ -127,6 +127,11 @@ export class Replica {
     return this.#options.frameLimits.inForce;
   }
 
+  /** The same for the whole ensemble. A learner announces it, and its leader enforces it. */
+  get ensembleRequestBytesMax(): number {
+    return this.#options.frameLimits.ofEnsemble;
+  }
+
   get isServing(): boolean {
     return this.peer.isServing && !this.turns.isStopped;
   }

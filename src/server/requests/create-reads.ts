@@ -18,8 +18,8 @@ export function createReads(
   watches: WatchTable,
   { config, metrics, logger }: ReadsContext,
 ): ReadService {
-  const { skipAcl, clickHouse, extendedTypesEnabled, juteMaxBufferBytes: requestBytesMax } = config;
-  const keeper = { clickHouse, extendedTypesEnabled, requestBytesMax };
+  const { skipAcl, clickHouse, juteMaxBufferBytes: requestBytesMax } = config;
+  const keeper = { clickHouse, requestBytesMax, hasWrites: false };
   warnOfLargeNodes(tree, requestBytesMax, logger);
   return new ReadService(tree, watches, { ...keeper, skipAcl, namespaces: metrics.namespaces });
 }

@@ -38,6 +38,7 @@ import { attachParts, type AttachedParts } from "./attached-parts.ts";
 import { createReads } from "./create-reads.ts";
 import { createsEphemeral } from "./ephemeral-request.ts";
 import { fireWatches } from "./fire-watches.ts";
+import { renewKeeperOffer, takesKeeperWrites } from "./keeper-offer.ts";
 import type { Leadership } from "./leadership.ts";
 import { ReadOnlyMode } from "./read-only-mode.ts";
 import type { RequestRouter } from "./request-router.ts";
@@ -175,6 +176,10 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     return this.#options.config.clickHouse;
   }
 
+  get takesKeeperWrites(): boolean {
+    return takesKeeperWrites(this.#options.config, this.#replica());
+  }
+
   nowMs(): number {
     return this.#options.clock.monotonicMs();
   }
@@ -310,6 +315,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     }
     if (this.isReadOnly || this.#replica().isServing) this.sessions.keep();
     this.accounts.keep();
+    renewKeeperOffer(this.#options.config, this.#replica(), this);
     if (!this.#hold.isKeeping) {
       this.#flushDirty();
       this.closer.keep();
@@ -372,6 +378,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     this.sessions.begin(false);
     if (role === "leading") this.sessions.lead(this.#replica().tree.globalSessions);
     this.sessions.resume();
+    renewKeeperOffer(this.#options.config, this.#replica(), this);
     this.#hold.release();
   }
 

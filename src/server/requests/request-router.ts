@@ -261,6 +261,7 @@ export class RequestRouter {
       zxid: leader.nextZxid,
       timeMs: clock.wallMs(),
       ephemeralErr: sessions.ephemeralProblem(sessionId, owner),
+      hasKeeperOps: replica.peer.features.hasKeeperOps === true,
     };
     // This error, and no other, makes the client's server close the connection.
     const err = this.#isTooLong(submission)

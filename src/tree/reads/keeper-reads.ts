@@ -20,21 +20,21 @@ import { NodeTable } from "../nodes/node-table.ts";
 import { writeNodeStat, type ZNode } from "../nodes/znode.ts";
 import type { ReplyRoom } from "./reply-room.ts";
 
-/** ClickHouse's features in the order of their bits, and whether this server has them. */
+/** ClickHouse's features in the order of their bits, with the option that each needs, if any. */
 const FEATURES = Object.values({
   FILTERED_LIST: true,
   MULTI_READ: true,
-  CHECK_NOT_EXISTS: true,
-  CREATE_IF_NOT_EXISTS: true,
-  REMOVE_RECURSIVE: true,
+  CHECK_NOT_EXISTS: "hasWrites",
+  CREATE_IF_NOT_EXISTS: "hasWrites",
+  REMOVE_RECURSIVE: "hasWrites",
   MULTI_WATCHES: false,
-  CHECK_STAT: true,
+  CHECK_STAT: "hasWrites",
   PERSISTENT_WATCHES: true,
   CREATE_WITH_STATS: true,
-  TRY_REMOVE: true,
+  TRY_REMOVE: "hasWrites",
   LIST_WITH_STAT_AND_DATA: true,
   GET_CHILDREN_RECURSIVE: true,
-  CREATE_TTL: "withExtendedTypes",
+  CREATE_TTL: "hasTtlNodes",
   CREATE_CONTAINER: true,
   MAX_REQUEST_SIZE: true,
 } as const);
@@ -45,20 +45,23 @@ const LENGTH_BYTES = 4;
 /** Version for clients that do not know feature flags: filtered lists and multiRead. */
 const API_VERSION = "2";
 
-/** The settings that the nodes tell. */
+/** The abilities of the ensemble that the nodes tell. */
 export interface KeeperOptions {
   /** The longest request. @default the default of `jute.maxbuffer` */
   readonly requestBytesMax?: number;
   /** Whether TTL nodes can be created. @default false */
-  readonly extendedTypesEnabled?: boolean;
+  readonly hasTtlNodes?: boolean;
+  /** Whether the leader does ClickHouse's writes. @default true */
+  readonly hasWrites?: boolean;
 }
 
 /** Returns the nodes that describe the server's features, by path. */
 export function keeperNodes(options: KeeperOptions): NodeTable {
-  const { requestBytesMax = DEFAULT_JUTE_MAX_BYTES, extendedTypesEnabled = false } = options;
+  const { requestBytesMax = DEFAULT_JUTE_MAX_BYTES } = options;
+  const abilities = { hasWrites: true, hasTtlNodes: false, ...options };
   const flags = Buffer.alloc(Math.ceil(FEATURES.length / 8));
   for (const [feature, support] of FEATURES.entries()) {
-    if (!(support === "withExtendedTypes" ? extendedTypesEnabled : support)) continue;
+    if (!(typeof support === "string" ? abilities[support] : support)) continue;
     const at = Math.floor(feature / 8);
     flags.writeUInt8(flags.readUInt8(at) | (0x80 >> (feature % 8)), at);
   }

@@ -69,12 +69,14 @@ const noAcl: readonly Acl[] = [];
 /** Serves reads from one server's tree and sets watches in its table. */
 export class ReadService {
   readonly forecast: ReplyForecast;
+  /** The features that ClickHouse clients are told; undefined if none are served. */
+  keeperOffer: KeeperOptions | undefined;
   readonly #tree: DataTree;
   readonly #watches: WatchTable;
   readonly #skipAcl: boolean;
   readonly #namespaces: NamespaceLoad | undefined;
   /** Nodes outside the tree; null unless ClickHouse clients are served. */
-  readonly #keeperNodes: NodeTable | null;
+  #keeperNodes: NodeTable | null = null;
   /** Clients that have read such a node, and therefore expect ClickHouse Keeper's multiRead. */
   readonly #keeperClients = new WeakSet<Watcher>();
   /** The path of the request. Most reads never need it as a string. */
@@ -86,7 +88,17 @@ export class ReadService {
     this.#watches = watches;
     this.#skipAcl = options.skipAcl;
     this.#namespaces = options.namespaces;
-    this.#keeperNodes = options.clickHouse === true ? keeperNodes(options) : null;
+    if (options.clickHouse === true) this.offerKeeper(options);
+  }
+
+  offerKeeper(offer: KeeperOptions): void {
+    this.keeperOffer = offer;
+    this.#keeperNodes = keeperNodes(offer);
+  }
+
+  /** Whether a client has read one of the nodes that tell the features. */
+  isKeeperClient(watcher: Watcher): boolean {
+    return this.#keeperClients.has(watcher);
   }
 
   /**

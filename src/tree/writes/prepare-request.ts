@@ -18,6 +18,8 @@ export interface PrepareRequest {
   readonly timeMs: number;
   /** Error code if the session may not own ephemeral nodes. @default 0: it may */
   readonly ephemeralErr?: number;
+  /** Allows ClickHouse Keeper's operations even without `clickHouse`. @default false */
+  readonly hasKeeperOps?: boolean;
 }
 
 /** Information about the ensemble that a `Preparer` needs to check a reconfiguration. */

@@ -97,7 +97,8 @@ export class Preparer {
         case OpCode.reconfig:
           return this.#reconfig(request);
         default:
-          if (!this.#clickHouse || !isKeeperWrite(type)) return ErrorCode.unimplemented;
+          if (!this.#takesKeeperOps(request) || !isKeeperWrite(type))
+            return ErrorCode.unimplemented;
           return this.#multi(request, this.#read(request));
       }
     } catch (error) {
@@ -106,8 +107,12 @@ export class Preparer {
     }
   }
 
-  #read({ type, body }: PrepareRequest): RequestView {
-    return this.#view.read(type, body, this.#clickHouse);
+  #read(request: PrepareRequest): RequestView {
+    return this.#view.read(request.type, request.body, this.#takesKeeperOps(request));
+  }
+
+  #takesKeeperOps({ hasKeeperOps = false }: PrepareRequest): boolean {
+    return hasKeeperOps || this.#clickHouse;
   }
 
   /** Checks the ACL last: a client without permission first learns what else is wrong. */

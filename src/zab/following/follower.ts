@@ -396,6 +396,7 @@ export class Follower implements RoleMachine {
   }
 
   #receiveOther(packet: LinkPacket): void {
+    if (packet.type === PacketType.ping) this.#context.frameLimits.receivePing(packet.data);
     if (isHandOverPacket(packet) && this.#phase === "active") {
       this.#successor = receiveHandOver(packet, this.#context, this.newestZxid);
     } else if (isComparisonPacket(packet)) {

@@ -94,6 +94,7 @@ export class JoinHandshake {
       knowsHandOver: true,
       history: volume.isIncomplete ? undefined : { currentEpoch, lastZxid: history.last },
       frameBytesMax: frameLimits.own === Infinity ? undefined : frameLimits.own,
+      hasKeeperOps: this.#context.features.own.hasKeeperOps === true,
       incarnation,
       fenced: volume.fenced,
       comparesTrees: this.#context.comparesTrees,
@@ -120,6 +121,7 @@ export class JoinHandshake {
     const { standing } = info;
     this.#history = { historyId: info.historyId, branch: standing?.branch };
     this.#context.frameLimits.follow(info);
+    this.#context.features.follow(info);
     const conflict = identityConflict(this.#context, this.#ensembleId);
     if (conflict !== undefined) {
       this.#context.rejection = { code: "wrong-ensemble", reason: conflict };

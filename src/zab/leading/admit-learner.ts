@@ -67,6 +67,7 @@ export function admitLearner(learner: Learner, packet: QuorumPacket, parts: Part
   learner.standing = info.standing;
   learner.wantsLog = isArchiver;
   context.frameLimits.admit(sid, info);
+  context.features.admit(info);
   context.memoryLimits.admit(sid, info, context.voters);
   return true;
 }

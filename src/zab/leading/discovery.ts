@@ -27,6 +27,8 @@ export function tellEpoch(learner: Learner, epoch: number, context: PeerContext)
     takesProgress: true,
     ensembleId: volume.ensembleId ?? undefined,
     frameBytesMax: frameLimits.told,
+    leastFrameBytes: frameLimits.toldLeast,
+    ...context.features.inForce,
     historyId: volume.historyId,
     fenced: volume.fenced,
     memoryLimits: context.memoryLimits.told(context.voters),

@@ -73,6 +73,7 @@ export class Leader implements RoleMachine, LearnerHost {
     this.#comparison = new TreeComparison(context, learners);
     nameNewEnsemble(context);
     context.frameLimits.lead();
+    context.features.lead();
   }
 
   get endReason(): string | undefined {

@@ -74,12 +74,12 @@ export class ObserverMaster implements LearnerHost {
 
   tick(): void {
     const { context, learners } = this.#parts;
-    const { nowMs, timing, outbox, history } = context;
+    const { nowMs, timing, outbox, history, frameLimits } = context;
     learners.dropSilent(true);
     for (const learner of learners.all()) this.#synchronise(learner);
     if (nowMs < this.#nextPingAtMs) return;
     this.#nextPingAtMs = nowMs + timing.tickMs / 2;
-    outbox.broadcast(learners.startRound(), PacketType.ping, history.last);
+    outbox.broadcast(learners.startRound(), PacketType.ping, history.last, frameLimits.pingBody);
   }
 
   /** Sends observers a committed run; `designated` leads after a reconfiguration. */

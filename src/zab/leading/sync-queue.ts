@@ -67,9 +67,9 @@ export class SyncQueue {
 
   /** Sends a PING to every learner in service. */
   startRound(zxid: bigint): void {
-    const { outbox } = this.#context;
+    const { outbox, frameLimits } = this.#context;
     this.#roundReady = outbox.readyCount;
-    outbox.broadcast(this.#learners.startRound(), PacketType.ping, zxid);
+    outbox.broadcast(this.#learners.startRound(), PacketType.ping, zxid, frameLimits.pingBody);
   }
 
   /**

@@ -150,6 +150,7 @@ export class ScriptedServer {
       leader: undefined,
       leaderLink: LEADER_LINK,
       currentEpoch: 1,
+      features: { hasKeeperOps: true },
       membership: { voters: [1n, 2n, 3n] },
       syncSent: ({ token }: { token: unknown }) => this.#syncs.push(token),
     };
@@ -166,6 +167,7 @@ export class ScriptedServer {
     };
     const turns = { nowMs: () => this.processor.nowMs() };
     const parts = { tree, peer, links, turns, isServing: true, requestBytesMax: 1_000_000 };
+    Object.assign(parts, { ensembleRequestBytesMax: parts.requestBytesMax });
     return { ...parts, schedule: () => undefined } as unknown as Replica;
   }
 }

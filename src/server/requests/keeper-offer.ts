@@ -1,0 +1,39 @@
+/** Keeps the features that this server announces to ClickHouse equal to those of the ensemble. */
+import type { ServerConfig } from "../../config/index.ts";
+import type { KeeperOptions, ReadService } from "../../tree/index.ts";
+import type { ClientConnection } from "../clients/client-connection.ts";
+import type { GentleClose } from "../clients/gentle-close.ts";
+import type { Replica } from "../replica/replica.ts";
+
+interface Clients {
+  readonly reads: ReadService;
+  readonly connections: ReadonlySet<ClientConnection>;
+  readonly closer: GentleClose;
+}
+
+/** Whether ClickHouse's writes may go to the leader. ZooKeeper would never answer them. */
+export function takesKeeperWrites(config: ServerConfig, { peer }: Replica): boolean {
+  if (!config.clickHouse) return false;
+  // A leader of 0.2.0 does not tell its features, but it answers with an error if it lacks them.
+  const isLedByEnsemble = !peer.followsZooKeeper && config.observerMasterPort === null;
+  return isLedByEnsemble || peer.features.hasKeeperOps === true;
+}
+
+/** Call this in each turn, and before clients are served under a new leader. */
+export function renewKeeperOffer(config: ServerConfig, replica: Replica, clients: Clients): void {
+  const { reads, connections, closer } = clients;
+  const before = reads.keeperOffer;
+  if (before === undefined || !replica.isServing) return;
+  const { hasKeeperOps = false, hasTtlNodes = false } = replica.peer.features;
+  const offer: KeeperOptions = {
+    hasWrites: hasKeeperOps,
+    hasTtlNodes: hasTtlNodes && config.extendedTypesEnabled,
+    requestBytesMax: replica.ensembleRequestBytesMax,
+  };
+  const keys = ["hasWrites", "hasTtlNodes", "requestBytesMax"] as const;
+  if (keys.every((key) => offer[key] === before[key])) return;
+  reads.offerKeeper(offer);
+  const isLess = keys.some((key) => before[key] === true && offer[key] === false);
+  // ClickHouse reads the features once, when it connects.
+  if (isLess) void closer.close([...connections].filter((one) => reads.isKeeperClient(one)));
+}

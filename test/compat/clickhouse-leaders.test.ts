@@ -1,0 +1,56 @@
+/** A server with `ensemble.clickhouse` under leaders that do not tell their features. */
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import path from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { ErrorCode } from "../../src/wire/index.ts";
+import { THIRD } from "../promises/support/recordings.ts";
+import { unpack } from "../promises/support/unpack.ts";
+import { readOffer, tryCheck } from "../support/clients/keeper-probe.ts";
+import { RawSession } from "../support/clients/raw-session.ts";
+import { layOutSteady } from "../support/ensemble/presets.ts";
+import { ENTRY_POINT } from "../support/entry-point.ts";
+import { eventually } from "../support/eventually.ts";
+import { installApacheZooKeeper } from "../support/installs/apache-zookeeper.ts";
+import { describeWithPeers } from "./support/real-peers.ts";
+
+const SETTINGS = { "ensemble.clickhouse": true, "admin.enableServer": false };
+const ONLY_READS = { readsMany: true, checksAbsence: false };
+
+const install = (): Promise<unknown> => installApacheZooKeeper("3.9");
+await describeWithPeers("Under a ZooKeeper leader", [install], () => {
+  test("ClickHouse's writes are not announced, and get an error", async () => {
+    const group = await layOutSteady(2, SETTINGS);
+    onTestFinished(() => group.dispose());
+    await group.startServer(2, { program: "apache" });
+    await group.start("ensemble", 1);
+    expect(await group.whenLed()).toBe(2);
+    const port = group.clientPort(1);
+    const session = await RawSession.open({ port, timeoutMs: 10_000 });
+    expect(await readOffer(session)).toMatchObject(ONLY_READS);
+    expect(await tryCheck(port)).toEqual([ErrorCode.marshallingError, ErrorCode.unimplemented]);
+    await session.close();
+  }, 180_000);
+});
+
+test("a leader of 0.2.0 ends the connections that were promised more", async () => {
+  const folder = mkdtempSync(path.join(tmpdir(), "ensemble-release-"));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const release = unpack(THIRD, folder).entry;
+  const group = await layOutSteady(3, SETTINGS, {
+    argsOf: ({ id, zooCfgPath }) => [id === 3 ? release : ENTRY_POINT, "server", zooCfgPath],
+  });
+  onTestFinished(() => group.dispose());
+  await group.start("ensemble", [1, 2]);
+  await group.start("ensemble", 3);
+  const port = group.clientPort(1);
+  const open = () => RawSession.open({ port, timeoutMs: 10_000 });
+  const [promised, other] = [await open(), await open()];
+  expect(await readOffer(promised)).toMatchObject({ checksAbsence: true });
+  await group.stop(2);
+  expect(await group.whenLed([1, 3])).toBe(3);
+  await eventually("the connection ends", () => promised.isClosed);
+  expect(await readOffer(other)).toMatchObject(ONLY_READS);
+  expect(await tryCheck(port)).toEqual([ErrorCode.ok, ErrorCode.ok]);
+  await other.close();
+}, 180_000);
