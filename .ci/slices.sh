@@ -20,7 +20,7 @@ slice node-22 .ci/on-node 22.19.0 node_modules/vitest/vitest.mjs run --project s
 # Real servers and commands
 slice servers-quorum "${vitest[@]}" test/integration/{bootstrap,branches,data-centres,hand-over,ip-families}.test.ts \
   test/integration/{lagging-follower,members,observer-masters,ordering,read-only-mode,reconfig}.test.ts \
-  test/integration/{disk-*,known-holes,lost-log,other-tree,recover,slow-learner,write-history}.test.ts
+  test/integration/{disk-*,known-holes,lost-log,other-tree,planned-ends,recover,slow-learner,write-history}.test.ts
 slice servers-clients "${vitest[@]}" test/integration/{clickhouse,client-*,local-sessions,multi-create2}.test.ts \
   test/integration/{*limits,memory-guard,node-reaper,recipes/!(lock),second-month,sessions,throttles,watches}.test.ts
 slice servers-security "${vitest[@]}" test/integration/{accounts,audit,command-access,door-logins}.test.ts \

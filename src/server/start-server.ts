@@ -228,7 +228,7 @@ async function startOn(storage: Storage, context: MemberContext): Promise<Runnin
   followEnsemble(view, { config, sid, election, clients, files, logger });
   const stop = async ({ handsOver = true } = {}): Promise<void> => {
     if (handsOver) await processor.leadership.resign();
-    if (handsOver && replica.isServing) await processor.closer.closeAll();
+    if (handsOver) await processor.departure.stop();
     admin.close();
     context.tls.stop();
     context.sasl?.stop();

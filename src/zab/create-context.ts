@@ -42,6 +42,7 @@ export function createContext(options: PeerOptions, outbox: Outbox): PeerContext
     features: new Features(options.features),
     memoryLimits: new MemoryLimits(sid, options.memoryLimitMiB),
     comparesTrees: options.comparesTrees ?? false,
+    leavesGently: options.leavesGently ?? false,
     observers,
     masters: new MasterRotation(observers.random),
     counterMax: options.counterMax ?? 0xffffffff,

@@ -31,6 +31,7 @@ export interface PeerContext {
   readonly features: Features;
   readonly memoryLimits: MemoryLimits;
   readonly comparesTrees: boolean;
+  readonly leavesGently: boolean;
   readonly observers: ObserverOptions;
   /** The followers that this server tries when it is an observer. */
   readonly masters: MasterRotation;

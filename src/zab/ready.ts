@@ -156,6 +156,11 @@ export type PeerEvent =
   | { readonly kind: "hold"; readonly answer: Buffer | null }
   /** On a leader or learner: the hand-over has failed; requests may continue. */
   | { readonly kind: "release" }
+  /**
+   * A reconfiguration ends the role, which still serves. A learner waits until the driver calls
+   * `stepDown(reason)`. A leader gives no reason, and ends when its learners have left.
+   */
+  | { readonly kind: "leaving"; readonly keepsLeader: boolean; readonly reason?: string }
   /** On a learner: the client of this session has moved to another server. */
   | { readonly kind: "session-moved"; readonly sessionId: bigint }
   /** On a leader or observer master: REQUEST or REVALIDATE from a learner. */

@@ -1,4 +1,4 @@
-/** Work that comes all at once, planned ends of connections, and what restarts must not reset. */
+/** Work that comes all at once, and what restarts must not reset. */
 import { readdirSync } from "node:fs";
 import path from "node:path";
 import { expect, onTestFinished, test } from "vitest";
@@ -6,7 +6,6 @@ import { writeFolder } from "../../src/backup/restore/write-folder.ts";
 import { nullLogger } from "../../src/base/index.ts";
 import { DataTree } from "../../src/tree/index.ts";
 import {
-  JuteWriter,
   OpCode,
   makeZxid,
   openAcl,
@@ -14,6 +13,7 @@ import {
   zxidEpoch,
   type Txn,
 } from "../../src/wire/index.ts";
+import { setDataOf } from "../support/clients/counting-writers.ts";
 import { RawSession } from "../support/clients/raw-session.ts";
 import { homeOf } from "../support/ensemble/mistakes.ts";
 import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
@@ -26,43 +26,6 @@ async function started(starting: Promise<TestEnsemble>): Promise<TestEnsemble> {
   onTestFinished(() => group.dispose());
   return group;
 }
-
-function setDataOf(node: string): Buffer {
-  const body = new JuteWriter(64);
-  body.writeString(node);
-  body.writeBuffer(Buffer.from("x"));
-  body.writeInt(-1);
-  return body.takeCopy();
-}
-
-/** Writes until the connection ends, several at a time. Returns the number of answers. */
-async function writeUntilClosed(session: RawSession, node: string): Promise<number> {
-  let answered = 0;
-  const one = async (): Promise<void> => {
-    while ((await session.request(OpCode.setData, setDataOf(node)))?.err === 0) answered += 1;
-  };
-  await Promise.all([one(), one(), one()]);
-  return answered;
-}
-
-test.each(["follower", "leader"])(
-  "a %s that stops answers each write that took effect",
-  async (role) => {
-    const group = await started(TestEnsemble.start(3, STEADY));
-    const id = role === "leader" ? await group.whenLed() : (await group.followers())[0]!;
-    const reader = await group.client(group.ids.filter((other) => other !== id));
-    const nodes = Array.from({ length: 12 }, (_, index) => `/counter-${index}`);
-    for (const node of nodes) await reader.create(node, "");
-    const open = () => RawSession.open({ port: group.clientPort(id), timeoutMs: 10_000 });
-    const sessions = await Promise.all(nodes.map(open));
-    const writers = Promise.all(sessions.map((one, index) => writeUntilClosed(one, nodes[index]!)));
-    const versionOf = async (node: string) => (await reader.getData(node)).stat.version;
-    await eventually("all write", async () => (await versionOf(nodes.at(-1)!)) > 20);
-    await group.stop(id);
-    await reader.sync("/");
-    expect(await Promise.all(nodes.map(versionOf))).toEqual(await writers);
-  },
-);
 
 test("150,000 sessions that expire together cost no leader and no live session", async () => {
   const group = await started(TestEnsemble.layOut(3, STEADY, { timeoutMs: 120_000 }));

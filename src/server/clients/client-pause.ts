@@ -52,7 +52,7 @@ export class ClientPause {
   }
 
   /**
-   * Keeps the clients without pending requests, and disconnects the others.
+   * Begins to wait for the next leader. The caller closes the connections with pending requests.
    *
    * @param epoch of the leader that has handed over.
    */
@@ -60,10 +60,6 @@ export class ClientPause {
     if (this.#state === "none") this.hold(nowMs);
     this.#enter("kept", nowMs);
     this.#epoch = epoch;
-    for (const connection of this.#connections) {
-      const isOwed = !connection.isOpen || connection.pendingCount > 0;
-      if (connection.hasBegunHandshake && isOwed) connection.destroy();
-    }
   }
 
   /**

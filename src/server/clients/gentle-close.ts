@@ -6,60 +6,73 @@
 import type { ClientConnection } from "./client-connection.ts";
 import { PauseReason } from "./framed-socket.ts";
 
-const ANSWER_MS_MAX = 5000;
+export const ANSWER_MS_MAX = 5000;
 /** Closing a socket with unread requests resets it, and the client could miss the last answers. */
 const LINGER_MS_MAX = 500;
+const ENDS_PER_TURN_MAX = 1000;
+
+interface Closing {
+  readonly closed: Promise<void>;
+  /** Destroys the connection when its time is up. */
+  timer: NodeJS.Timeout;
+}
 
 export class GentleClose {
-  /** Whether the server is stopping, and must open no more sessions. */
-  hasBegun = false;
-  readonly #connections: ReadonlySet<ClientConnection>;
-  /** Connections that wait for their answers, with the function that lets them linger. */
-  readonly #waiting = new Map<ClientConnection, () => void>();
+  readonly #closing = new Map<ClientConnection, Closing>();
+  /** Those of them that wait for their answers. The others wait for the client to close. */
+  readonly #waiting = new Set<ClientConnection>();
 
-  constructor(connections: ReadonlySet<ClientConnection>) {
-    this.#connections = connections;
+  /** Closes the connections that have a session, and resolves when they are closed. */
+  async close(connections: Iterable<ClientConnection>): Promise<void> {
+    const closes = [...connections].filter((one) => one.isOpen || this.#closing.has(one));
+    await Promise.all(closes.map((one) => this.#begin(one).closed));
   }
 
-  /** Resolves when all connections with a session are closed. */
-  async closeAll(): Promise<void> {
-    this.hasBegun = true;
-    const all = [...this.#connections];
-    for (const connection of all) if (connection.isConnecting) connection.destroy();
-    await this.close(all);
+  /** Closes a connection whose unanswered requests will never have an effect. */
+  closeNow(connection: ClientConnection): void {
+    if (connection.isOpen) this.#end(connection);
+    else this.drop(connection);
   }
 
-  /** Resolves when those of `connections` that have a session are closed. */
-  async close(connections: readonly ClientConnection[]): Promise<void> {
-    await Promise.all(connections.filter(({ isOpen }) => isOpen).map((one) => this.#close(one)));
+  /** Destroys a connection that has begun a session, unless it has its answers and is ending. */
+  drop(connection: ClientConnection): void {
+    const isEnding = this.#closing.has(connection) && !this.#waiting.has(connection);
+    if (connection.hasBegunHandshake && !isEnding) connection.destroy();
   }
 
   /** Ends the connections that have all answers. Call it in each turn in which output may leave. */
   keep(): void {
-    if (this.#waiting.size === 0) return;
-    for (const [connection, linger] of this.#waiting) {
+    let left = ENDS_PER_TURN_MAX;
+    for (const connection of this.#waiting) {
       if (connection.pendingCount > 0) continue;
-      this.#waiting.delete(connection);
-      connection.end();
-      connection.frames.detach();
-      linger();
+      this.#end(connection);
+      if (--left === 0) return;
     }
   }
 
-  #close(connection: ClientConnection): Promise<void> {
-    const destroy = (): void => connection.destroy();
-    let timer = setTimeout(destroy, ANSWER_MS_MAX);
+  #begin(connection: ClientConnection): Closing {
+    const known = this.#closing.get(connection);
+    if (known !== undefined) return known;
+    const { promise: closed, resolve } = Promise.withResolvers<undefined>();
+    const closing = { closed, timer: setTimeout(() => connection.destroy(), ANSWER_MS_MAX) };
+    this.#closing.set(connection, closing);
+    this.#waiting.add(connection);
     connection.frames.hold(PauseReason.closing);
-    this.#waiting.set(connection, () => {
-      clearTimeout(timer);
-      timer = setTimeout(destroy, LINGER_MS_MAX);
+    connection.socket.on("close", () => {
+      clearTimeout(closing.timer);
+      this.#closing.delete(connection);
+      this.#waiting.delete(connection);
+      resolve(undefined);
     });
-    return new Promise((resolve) => {
-      connection.socket.on("close", () => {
-        clearTimeout(timer);
-        this.#waiting.delete(connection);
-        resolve();
-      });
-    });
+    return closing;
+  }
+
+  #end(connection: ClientConnection): void {
+    const closing = this.#begin(connection);
+    this.#waiting.delete(connection);
+    clearTimeout(closing.timer);
+    closing.timer = setTimeout(() => connection.destroy(), LINGER_MS_MAX);
+    connection.end();
+    connection.frames.detach();
   }
 }

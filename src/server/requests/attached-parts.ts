@@ -2,6 +2,7 @@
 import type { AuditTrail } from "../audit/index.ts";
 import { Feeds, type FeedsOptions } from "../feeds/index.ts";
 import type { Replica } from "../replica/replica.ts";
+import { Departure, type DepartureOptions } from "./departure.ts";
 import { Leadership } from "./leadership.ts";
 import { RequestRouter } from "./request-router.ts";
 
@@ -9,22 +10,23 @@ export interface AttachedParts {
   readonly replica: Replica;
   readonly router: RequestRouter;
   readonly leadership: Leadership;
+  readonly departure: Departure;
   readonly feeds: Feeds;
 }
 
 type Options = ConstructorParameters<typeof RequestRouter>[0] &
   Omit<ConstructorParameters<typeof Leadership>[0], "router"> &
+  Omit<DepartureOptions, "router"> &
   Omit<FeedsOptions, "audit" | "catchUp"> & { readonly audit: AuditTrail | undefined };
 
 export function attachParts(options: Options): AttachedParts {
   const router = new RequestRouter(options);
-  const catchUp = (synced: () => void): void => {
-    router.sync({ sessionId: 0n, authInfo: [], synced }, "/");
-  };
+  const catchUp = (synced: () => void): void => router.catchUp(synced);
   return {
     replica: options.replica,
     router,
     leadership: new Leadership({ ...options, router }),
+    departure: new Departure({ ...options, router }),
     feeds: new Feeds({ ...options, audit: options.audit?.access, catchUp }),
   };
 }

@@ -32,10 +32,12 @@ import type { ReplicaListener } from "../replica/replica-options.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { AppliedTxn } from "../replica/replicated-tree.ts";
 import type { LeaderSessions } from "../sessions/leader-sessions.ts";
-import { SessionService } from "../sessions/session-service.ts";
+import type { SessionService } from "../sessions/session-service.ts";
 import { Traffic } from "../traffic/index.ts";
 import { attachParts, type AttachedParts } from "./attached-parts.ts";
 import { createReads } from "./create-reads.ts";
+import { createSessions } from "./create-sessions.ts";
+import type { Departure } from "./departure.ts";
 import { createsEphemeral } from "./ephemeral-request.ts";
 import { fireWatches } from "./fire-watches.ts";
 import { renewKeeperOffer, takesKeeperWrites } from "./keeper-offer.ts";
@@ -74,7 +76,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
   readonly #options: RequestProcessorOptions;
   readonly #connections = new Set<ClientConnection>();
   readonly #hold = new ClientPause(this.#connections);
-  readonly closer = new GentleClose(this.#connections);
+  readonly closer = new GentleClose();
   readonly clientMemory: ClientMemory = new ClientMemory(this);
   readonly #readOnly: ReadOnlyMode;
   #dirty: ClientConnection[] = [];
@@ -86,7 +88,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
 
   constructor(options: RequestProcessorOptions) {
     this.#options = options;
-    const { sid, config, clock, logger, metrics } = options;
+    const { config, clock, logger, metrics } = options;
     this.metrics = metrics;
     this.audit = options.audit?.access;
     this.limits = new RequestLimits(
@@ -100,39 +102,15 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     this.#admission = new ClientAdmission(options, this.statistics);
     this.#readOnly = new ReadOnlyMode(config, clock.monotonicMs());
     this.authenticator = new ClientAuthenticator(config.auth, logger, options);
-    this.sessions = new SessionService(
-      {
-        sid,
-        tickTimeMs: config.tickTimeMs,
-        timeouts: config.live,
-        localSessionsEnabled: config.localSessionsEnabled,
-        clock,
-        logger,
-        complaints: options.complaints,
-        audit: this.audit,
-        metrics,
-      },
-      {
-        newestZxid: () => this.#replica().peer.newestZxid,
-        isGlobal: (sessionId) => this.#replica().tree.globalSessions.has(sessionId),
-        submitSession: (sessionId, type, body) => {
-          this.#router().route({ sessionId, cxid: 0, type, body, authInfo: [] });
-        },
-        askLeader: (sessionId, timeoutMs) => {
-          this.#router().revalidate(sessionId, timeoutMs);
-        },
-        sessionMoved: (sessionId, owner, before) => {
-          this.#router().sessionMoved(sessionId, owner, before);
-        },
-      },
-    );
+    this.sessions = createSessions(options, () => this.#parts());
     this.treeListener = fireWatches(() => this.#watches, metrics);
   }
 
   /** Must be called once, before anything else. */
   attach(replica: Replica): void {
-    const parts = { replica, sessions: this.sessions, clientMemory: this.clientMemory };
-    this.#attached = attachParts({ ...this.#options, ...parts, hold: this.#hold });
+    const { sessions, closer, connections, clientMemory } = this;
+    const clients = { sessions, closer, connections, clientMemory, hold: this.#hold };
+    this.#attached = attachParts({ ...this.#options, ...clients, replica });
     this.treeReplaced();
   }
 
@@ -162,6 +140,10 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
   /** Hands the leadership over. */
   get leadership(): Leadership {
     return this.#parts().leadership;
+  }
+
+  get departure(): Departure {
+    return this.#parts().departure;
   }
 
   get feeds(): Feeds {
@@ -198,7 +180,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
   connect(connection: ClientConnection, request: ConnectRequest): void {
     const { isReadOnly, lastZxid } = this;
     const state = { isServing: this.#mayServe(), isReadOnly, lastZxid };
-    if (this.closer.hasBegun || !this.#admission.admits(connection, request, state)) {
+    if (this.departure.hasBegun || !this.#admission.admits(connection, request, state)) {
       connection.destroy();
       return;
     }
@@ -287,6 +269,8 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     if (txn.type === OpCode.createSession) this.sessions.created(txn.clientId);
     else if (reply !== undefined) asker?.applied(txn, reply);
     if (txn.type !== OpCode.closeSession) return;
+    // A session that is ended on request may have answers from the same turn.
+    if (asker?.isOpen === true && asker.isDirty) this.closer.closeNow(asker);
     this.sessions.ended(txn.clientId);
     this.#router().relay.ended(txn.clientId);
   }
@@ -298,6 +282,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
   event(event: PeerEvent): void {
     this.leadership.event(event);
     this.#router().event(event);
+    this.departure.event(event);
     if (event.kind === "role") this.#changeRole(event);
     else if (event.kind === "learner-lost") {
       this.#options.logger.info("Learner is gone", { learner: event.sid });
@@ -388,14 +373,15 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
   #keepClients(): void {
     this.#flushDirty();
     this.#hold.keep(this.nowMs(), this.#replica().peer.currentEpoch);
+    for (const connection of this.#connections) {
+      if (!connection.isOpen || connection.pendingCount > 0) this.closer.closeNow(connection);
+    }
     this.sessions.suspend();
     this.#options.audit?.reset();
   }
 
   #dropClients(): void {
-    for (const connection of this.#connections) {
-      if (connection.hasBegunHandshake) connection.destroy();
-    }
+    for (const connection of this.#connections) this.closer.drop(connection);
     this.#hold.release();
     this.sessions.reset();
     this.#options.audit?.reset();

@@ -60,6 +60,8 @@ interface PendingSync {
 export class RequestRouter {
   /** Serves the observers that learn from this server. */
   readonly relay: ObserverRelay;
+  /** Whether the requests of learners are dropped. It lasts until the role ends. */
+  isClosedToLearners = false;
   readonly #options: RequestRouterOptions;
   readonly #ttlNodes: TtlNodeWarnings;
   readonly #prepareTimer: SampledTimer;
@@ -116,6 +118,11 @@ export class RequestRouter {
     });
   }
 
+  /** Calls `synced` when everything that was submitted before is applied here. */
+  catchUp(synced: () => void): void {
+    this.sync({ sessionId: 0n, authInfo: [], synced }, "/");
+  }
+
   /** Answers the sync that was submitted with this token. */
   synced(token: unknown): void {
     const { connection, path } = token as PendingSync;
@@ -158,7 +165,10 @@ export class RequestRouter {
       const data = clientMemory.addTo(sessions.report());
       this.sendToLeader({ type: PacketType.ping, zxid: event.zxid, data });
     } else if (event.kind === "client-holder-synced") this.#tellWhatLeft(event);
-    else if (event.kind === "role" && !event.serving) this.relay.reset();
+    else if (event.kind === "role" && !event.serving) {
+      this.relay.reset();
+      this.isClosedToLearners = false;
+    }
   }
 
   /** Asks the leader whether a session may be resumed here. */
@@ -186,6 +196,7 @@ export class RequestRouter {
 
   /** Handles a packet of a learner: a request or a revalidation. */
   #receivePacket(link: LinkId, packet: QuorumPacket): void {
+    if (this.isClosedToLearners) return;
     try {
       if (this.#options.sessions.leading === undefined) this.relay.receive(link, packet);
       else this.#receiveAsLeader(link, packet);
@@ -251,7 +262,8 @@ export class RequestRouter {
     const { replica, clock, metrics } = this.#options;
     const { leader } = replica.peer;
     const { sessions } = this.#options;
-    if (leader === undefined || sessions.leading === undefined) return;
+    // The next leader could commit a later transaction, and nobody would answer its client.
+    if (leader === undefined || leader.isBeingReplaced || sessions.leading === undefined) return;
     const request = {
       sessionId,
       cxid,

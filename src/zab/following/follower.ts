@@ -344,7 +344,7 @@ export class Follower implements RoleMachine {
     if (designated === undefined) return;
     const next = reconfiguration(run);
     if (next === undefined) this.#end(`Transaction ${formatHex(zxid)} is no reconfiguration`);
-    else this.#end(this.#reconfig.activate(next, designated));
+    else this.#end(this.#reconfig.activate(next, designated, this.isServing));
   }
 
   /** Splits the packet: the designated leader's id comes first, then the transaction. */

@@ -54,15 +54,22 @@ export class LearnerReconfig {
     return this.activate(config, leads ? this.#leader : NO_VOTE);
   }
 
-  /** Puts `next` in force, with `designated` as its leader. Returns the reason if the role ends. */
-  activate(next: Membership, designated: bigint): string | undefined {
-    const { configs } = this.#context;
+  /**
+   * Puts `next` in force, with `designated` as its leader. Returns the reason if the role ends now.
+   * A role in service lasts until the driver has answered its clients.
+   */
+  activate(next: Membership, designated: bigint, isServing = false): string | undefined {
+    const { configs, leavesGently, outbox } = this.#context;
     if (!configs.activate(next)) return undefined;
     const isSamePart = isObserver(this.#context) === this.isObserver;
-    if (designated === this.#leader && isSamePart) return undefined;
+    const keepsLeader = designated === this.#leader;
+    if (keepsLeader && isSamePart) return undefined;
     if (configs.voters.mayLead(designated)) this.#designated = designated;
-    return isSamePart
+    const reason = isSamePart
       ? "The new configuration names another leader"
       : "This server has another part in the new configuration";
+    if (!isServing || !leavesGently) return reason;
+    outbox.pending.events.push({ kind: "leaving", keepsLeader, reason });
+    return undefined;
   }
 }

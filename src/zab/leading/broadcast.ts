@@ -143,6 +143,9 @@ export class Broadcast {
   #reconfigure(committed: Proposal, next: Membership): void {
     this.closeRun();
     const designated = activateEverywhere(this.#parts, committed, next);
-    if (designated !== this.#parts.context.sid) this.#retirement.begin(designated);
+    const { sid, leavesGently, outbox } = this.#parts.context;
+    if (designated === sid) return;
+    this.#retirement.begin(designated);
+    if (leavesGently) outbox.pending.events.push({ kind: "leaving", keepsLeader: false });
   }
 }

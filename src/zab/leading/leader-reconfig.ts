@@ -53,6 +53,14 @@ export function remainsLeader({ configs, sid }: PeerContext, next: Membership): 
   return before === undefined || before === quorumAddresses(next, sid);
 }
 
+/** Whether the commit of the proposed configuration, if any, is sure to name another leader. */
+export function isBeingReplaced(context: PeerContext): boolean {
+  const next = context.configs.lastSeen;
+  if (next === undefined || remainsLeader(context, next)) return false;
+  const voters = new Voters([next]);
+  return !voters.isQuorum(voters.bit(context.sid), "liveness");
+}
+
 /**
  * Returns who leads once a reconfiguration is in force: this server if it can, else the voter of
  * `next` that has acknowledged the most, so that the least is lost.

@@ -27,8 +27,8 @@ import { Discovery } from "./discovery.ts";
 import { HandOver } from "./hand-over.ts";
 import { stepsDownFor, showEpoch } from "./later-epochs.ts";
 import type { LeaderParts } from "./leader-parts.ts";
-import { findReconfigProblem, nameConfiguration, remainsLeader } from "./leader-reconfig.ts";
-import type { ReconfigProblem } from "./leader-reconfig.ts";
+import { findReconfigProblem, isBeingReplaced, nameConfiguration } from "./leader-reconfig.ts";
+import { remainsLeader, type ReconfigProblem } from "./leader-reconfig.ts";
 import { LearnerPacing } from "./learner-pacing.ts";
 import { LearnerTable, lagBehind, noteReached, type Learner } from "./learner-table.ts";
 import { NewLeaderAcks } from "./new-leader-acks.ts";
@@ -94,6 +94,11 @@ export class Leader implements RoleMachine, LearnerHost {
    */
   get canPropose(): boolean {
     return this.isServing && !this.#retirement.hasBegun;
+  }
+
+  /** Whether a proposed reconfiguration will name another leader. */
+  get isBeingReplaced(): boolean {
+    return isBeingReplaced(this.#context);
   }
 
   get designated(): bigint | undefined {

@@ -41,9 +41,9 @@ export const handOverMutations: readonly Mutation[] = [
     override: failingHandOvers,
     edits: [
       {
-        file: hold,
-        find: "connection.hasBegunHandshake && isOwed",
-        replace: "connection.hasBegunHandshake && isOwed && !connection.isOpen",
+        file: "src/server/requests/request-processor.ts",
+        find: "!connection.isOpen || connection.pendingCount > 0",
+        replace: "!connection.isOpen",
       },
     ],
   },
