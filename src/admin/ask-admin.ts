@@ -24,6 +24,8 @@ export interface AdminOptions extends AskOptions {
   /** The header of one known login, such as `digest user:password`. */
   readonly authorization?: string;
   readonly parameters?: Readonly<Record<string, string>>;
+  /** Sent as JSON. */
+  readonly body?: AdminBody | undefined;
   /** @default 32 MiB */
   readonly bytesMax?: number;
   readonly signal?: AbortSignal;
@@ -118,7 +120,8 @@ export function askPage(
     const headers = authorization === undefined ? {} : { authorization };
     const { method = "GET", signal } = options;
     const target = { ...tls, host, port, method, path, headers, signal, agent: false };
-    const request = (tls === undefined ? send(target) : sendSecurely(target)).end();
+    const request = tls === undefined ? send(target) : sendSecurely(target);
+    request.end(options.body && JSON.stringify(options.body));
     let isConnected = false;
     const finish = (answer: Answer<Page>): void => {
       clearTimeout(timer);

@@ -126,6 +126,8 @@ export const ADMIN_COMMANDS = {
     warnings: texts,
     coded_warnings: codedWarnings,
   }),
+  // ZooKeeper has it only after 3.9.
+  shed_connections: v.object({ connections_shed: number }),
   tls: anyFields,
   tls_members: anyFields,
   // The other fields are metrics.

@@ -28,6 +28,7 @@ export {
   parseCons,
   parseMembership,
   parseMntr,
+  takesClients,
 } from "./parse-words.ts";
 export { RootLogin, type AdminLogins } from "./root-login.ts";
 export type { Cause, Connection, DataRoom, Mode, ServerReport } from "./parse-words.ts";

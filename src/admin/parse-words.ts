@@ -61,6 +61,11 @@ export interface ServerReport {
   readonly config: QuorumConfig | null;
 }
 
+/** Whether a server takes clients. With `leaderServes=no`, a leader is well and takes none. */
+export function takesClients({ mode, causes }: ServerReport): boolean {
+  return mode !== null && causes.every(({ code }) => code !== "not-accepting-clients");
+}
+
 /** Returns null if the text is no answer to `srvr`. */
 export function parseSrvr(text: string): ServerReport | null {
   const all = (name: string, value = "(.*)"): string[][] =>

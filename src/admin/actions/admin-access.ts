@@ -1,7 +1,7 @@
 /** Runs admin commands that need the rights of the root node, with the program's credentials. */
 import { formatAddress } from "../../base/index.ts";
 import { askAdmin, CHANGE } from "../index.ts";
-import type { AdminAddress, Failure, AdminName, AdminAnswer } from "../index.ts";
+import type { AdminAddress, Failure, AdminName, AdminAnswer, AdminOptions } from "../index.ts";
 import { ActionError, auditName, type ActionScope, type AdminContext } from "./admin-context.ts";
 
 export const APACHE_CANNOT_HAND_OVER =
@@ -24,11 +24,11 @@ export async function postAdmin<Name extends AdminName>(
   { ensemble, caller }: ActionScope,
   admin: AdminAddress,
   command: Name,
-  given: Readonly<Record<string, string>> = {},
+  { parameters: given, body }: Pick<AdminOptions, "parameters" | "body">,
 ): Promise<AdminAnswer<Name>> {
   const parameters = { ...given, on_behalf_of: auditName(caller.name, ensemble.options.program) };
   const login = ensemble.rootLogin;
-  const answer = await askAdmin(admin, command, { ...CHANGE, parameters, login });
+  const answer = await askAdmin(admin, command, { ...CHANGE, parameters, body, login });
   if (answer.ok) return answer.value;
   if (answer.code === "notAllowed") {
     throw new ActionError("notAllowed", `${needsRoot(ensemble)}. It has tried ${answer.message}`);

@@ -19,3 +19,4 @@ export {
   type Server,
   type UnavailableServer,
 } from "./reach-servers.ts";
+export { balancesOf, rebalance } from "./rebalance.ts";

@@ -1,4 +1,4 @@
-/** Defines `sessions`, `end-session` and `transfer-leader`, which work at the admin ports. */
+/** Defines `sessions`, `end-session`, `transfer-leader` and `rebalance`, which use admin ports. */
 import { Option, type Command } from "commander";
 import { SESSION_ORDERS } from "../../wire/index.ts";
 import { addExamples } from "../shared/examples.ts";
@@ -6,6 +6,7 @@ import type { CommandDeps } from "../shared/output/command-deps.ts";
 import { addMemberCommand } from "../status/command.ts";
 import type { EndFlags, ListFlags } from "./run-sessions.ts";
 import type { TransferFlags } from "./run-transfer-leader.ts";
+import type { AdminFlags } from "./with-ensemble.ts";
 
 export function registerAdminCommands(program: Command, deps: CommandDeps): void {
   const sessions = addMemberCommand(program, "sessions")
@@ -51,4 +52,16 @@ export function registerAdminCommands(program: Command, deps: CommandDeps): void
       await runTransferLeader(flags, deps);
     });
   addExamples(transfer, ["transfer-leader --to 2", "Move the leader before work on its machine"]);
+  const rebalance = addMemberCommand(program, "rebalance", "Run:")
+    .summary("spread the clients evenly over the servers")
+    .description(
+      "Spread the clients evenly over the servers. Busy servers close some connections, whose\n" +
+        "clients keep their sessions and lose no answer.\n" +
+        "Exit code: 1 if the clients are not even in the end, 5 if the ensemble is not well.",
+    )
+    .action(async (flags: AdminFlags) => {
+      const { runRebalance } = await import("./run-rebalance.ts");
+      await runRebalance(flags, deps);
+    });
+  addExamples(rebalance, ["rebalance -s zk1:2181", "Give a restarted server its share again"]);
 }

@@ -89,7 +89,7 @@ export async function runEndSession(id: string, flags: EndFlags, deps: CommandDe
     const found = await findSession(scope.ensemble, session);
     const { ephemerals } = dryRun
       ? found
-      : await postAdmin(scope, found.admin, "end_session", { target: session });
+      : await postAdmin(scope, found.admin, "end_session", { parameters: { target: session } });
     return { session, ephemerals, paths: found.ephemeral_paths, dryRun };
   });
   new Output(flags, deps).result(result, ({ ephemerals, paths }) => {

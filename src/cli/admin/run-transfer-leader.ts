@@ -24,7 +24,7 @@ export async function runTransferLeader(flags: TransferFlags, deps: CommandDeps)
       );
     }
     const parameters = wanted === undefined ? {} : { target: String(wanted) };
-    const answer = await postAdmin(scope, admin, "transfer_leadership", parameters);
+    const answer = await postAdmin(scope, admin, "transfer_leadership", { parameters });
     return { previousLeader: id, leader: answer.leader_id, tookMs: answer.took_ms };
   });
   new Output(flags, deps).result(result, ({ previousLeader, leader, tookMs }) => [

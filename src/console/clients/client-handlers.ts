@@ -32,7 +32,8 @@ export const clientHandlers: Handlers<typeof clientCalls> = {
 
   async endSession({ session }, context) {
     const { admin } = await findSession(context.ensemble, session);
-    const { ephemerals } = await postAdmin(context, admin, "end_session", { target: session });
+    const parameters = { target: session };
+    const { ephemerals } = await postAdmin(context, admin, "end_session", { parameters });
     context.ensemble.part(AnswerCache).clear();
     return { ephemerals };
   },

@@ -41,7 +41,8 @@ export async function handOver(
   const poller = context.ensemble.part(StatusPoller);
   const answer = await poller.change((snapshot) => {
     const admin = findAdmin(snapshot, leader, context.ensemble.options.target.options);
-    return postAdmin(context, admin, "transfer_leadership", { target: String(target) });
+    const parameters = { target: String(target) };
+    return postAdmin(context, admin, "transfer_leadership", { parameters });
   });
   const next = answer.leader_id;
   const text = `${context.caller.name} has handed over from server ${leader} to ${next}`;

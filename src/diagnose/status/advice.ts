@@ -1,4 +1,6 @@
 /** The sentences below the table of `status`: what is unknown, and what to do next. No I/O. */
+import { takesClients } from "../../admin/index.ts";
+import { findIdle } from "../../health/index.ts";
 import { formatHex } from "../../wire/index.ts";
 import { adviseOnBranches } from "./branches.ts";
 import { isListWhole, isStandalone } from "./conclude.ts";
@@ -30,6 +32,7 @@ export function adviseOn(known: Known, observation: Observation, doctor: string)
     ...adviseOnLostDisks(members, observation),
     ...adviseOnBranches(new Map(odd), observation),
     ...adviseOnAlerts(known),
+    ...(state === "well" ? adviseOnBalance(members, observation) : []),
   ];
   if (areOthersUnknown)
     return state === "unknown" && !isTurnedAway(members)
@@ -53,6 +56,19 @@ export function adviseOnAlerts({ members, alerts, dataRoom }: Known): string[] {
   });
   const room = adviseOnRoom(dataRoom);
   return dataRoom?.state === "full" ? [...room, ...steps] : [...steps, ...room];
+}
+
+function adviseOnBalance(members: readonly MemberStatus[], { probes }: Observation): string[] {
+  const servers = members.flatMap(({ clients, ...member }, index) => {
+    const report = reportOf(probes[index]);
+    if (clients === null || report === undefined || !takesClients(report)) return [];
+    return { ...member, clients, isEnsemble: report.hasDetails };
+  });
+  const idle = findIdle(servers);
+  if (idle.length === 0) return [];
+  const canShed = servers.some((server) => server.isEnsemble && !idle.includes(server));
+  const step = canShed ? "run 'ensemble rebalance'" : "restart some clients";
+  return [`${step}: next to no client uses ${idle.map(nameOf).join(", ")}, while others are busy`];
 }
 
 function adviseOnMembers({ members }: Known, areOthersUnknown: boolean): string[] {

@@ -13,7 +13,7 @@ import { pipeline } from "node:stream/promises";
 import type { Express, NextFunction, Request, RequestHandler, Response } from "express";
 import type { Logger } from "../../base/index.ts";
 import type { AdminConfig } from "../../config/index.ts";
-import { withoutBody } from "../../system/http/index.ts";
+import { readShortBody, withoutBody } from "../../system/http/index.ts";
 import { listen } from "../net/endpoint.ts";
 import { ListenError } from "../net/listen-error.ts";
 import { peerAddress } from "../net/socket-address.ts";
@@ -114,6 +114,7 @@ async function createApp(options: AdminServerOptions): Promise<Express> {
     const answer = await commands.run({
       name: nameOf(request),
       parameters: parametersOf(request),
+      body: readShortBody(request),
       authorization: request.headers.authorization,
       remoteAddress: peerAddress(request.socket),
       certificate: certificateOf(request.socket),

@@ -14,6 +14,7 @@ import type { Learner } from "../../zab/index.ts";
 import type { Accounts } from "../accounts/index.ts";
 import type { ClientAuthenticator } from "../auth/index.ts";
 import type { ClientConnection } from "../clients/client-connection.ts";
+import type { GentleClose } from "../clients/gentle-close.ts";
 import type { HealthWatch } from "../health/index.ts";
 import type { MemoryGuard } from "../memory/index.ts";
 import type { MetricsService, ServerMetrics } from "../metrics/index.ts";
@@ -49,6 +50,7 @@ export interface ClientSide {
   readonly accounts: Accounts;
   readonly traffic: Traffic;
   readonly leadership: Leadership;
+  readonly closer: GentleClose;
   readonly feeds: { readonly count: number };
   readonly sessions: Pick<SessionService, "connectionOf" | "knows" | "end">;
   /** Tracks sessions and their expiry on a leader; undefined on other servers. */
@@ -102,6 +104,8 @@ export class ServerFacts {
   stagedRestore: (() => StagedRestore | null) | undefined;
   /** Undefined until the server has started. */
   health: HealthWatch | undefined;
+  /** The time of the last `shed_connections`; null if there was none. */
+  shedAtMs: number | null = null;
   readonly #startedAtMs: number;
   #parts: ServerParts | undefined;
   #ports: ListeningPorts = { plainPort: 0, securePort: 0 };

@@ -22,6 +22,11 @@ export class GentleClose {
   /** Those of them that wait for their answers. The others wait for the client to close. */
   readonly #waiting = new Set<ClientConnection>();
 
+  /** Whether a connection has a session, and is not being closed. */
+  isOpen(connection: ClientConnection): boolean {
+    return connection.isOpen && !this.#closing.has(connection);
+  }
+
   /** Closes the connections that have a session, and resolves when they are closed. */
   async close(connections: Iterable<ClientConnection>): Promise<void> {
     const closes = [...connections].filter((one) => one.isOpen || this.#closing.has(one));

@@ -1,5 +1,5 @@
-/** The limit of HTTP servers that read no bodies. Node would take any length, and drop it. */
-import type { RequestListener } from "node:http";
+/** The limit of HTTP servers that read no long bodies. Node would take any length, and drop it. */
+import type { IncomingMessage, RequestListener } from "node:http";
 import { formatLimit } from "../../base/index.ts";
 
 /** Clients send a small body unasked, such as `{}` with a POST. */
@@ -26,4 +26,19 @@ export function withoutBody(listener: RequestListener): RequestListener {
     response.writeHead(413, { "Content-Type": "application/json" });
     response.end(`${JSON.stringify({ error })}\n`);
   };
+}
+
+/** Resolves to the body; to "" if it is too long or cut off. Call it when the request arrives. */
+export function readShortBody(request: IncomingMessage): Promise<string> {
+  return new Promise((resolve) => {
+    const chunks: Buffer[] = [];
+    let bytes = 0;
+    request.on("data", (chunk: Buffer) => {
+      bytes += chunk.length;
+      if (bytes <= BODY_BYTES_MAX) chunks.push(chunk);
+      else resolve("");
+    });
+    request.on("end", () => resolve(Buffer.concat(chunks).toString()));
+    request.on("close", () => resolve(""));
+  });
 }

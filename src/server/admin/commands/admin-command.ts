@@ -8,6 +8,8 @@ export interface CommandContext {
   readonly traceMask: TraceMask;
   /** Parameters of the query. If a name has several values, the first one counts. */
   readonly parameters: ReadonlyMap<string, string>;
+  /** The body of the request. */
+  readonly body: Promise<string>;
   /** True if the caller has proved every permission on the root node. See `needsRoot`. */
   readonly isRoot: boolean;
   /** True if the caller has logged in as a super user, such as the operator. */

@@ -22,6 +22,7 @@ import { reportCommands } from "./report-commands.ts";
 import { safetyCommands } from "./safety-commands.ts";
 import { createSessionCommands } from "./session-commands.ts";
 import { settingsCommands } from "./settings-commands.ts";
+import { shedCommands } from "./shed-commands.ts";
 import { createSnapshotCommands } from "./snapshot-commands.ts";
 import { createTlsCommands } from "./tls-commands.ts";
 import { trafficCommands } from "./traffic-commands.ts";
@@ -29,6 +30,7 @@ import { trafficCommands } from "./traffic-commands.ts";
 export interface CommandRequest extends Caller {
   readonly name: string;
   readonly parameters: ReadonlyMap<string, string>;
+  readonly body: Promise<string>;
 }
 
 /** A complete result: `data` has all fields that the answer shows. */
@@ -56,6 +58,7 @@ export class AdminCommands {
       ...memberCommands,
       ...pastCommands,
       ...settingsCommands,
+      ...shedCommands,
       ...trafficCommands,
       ...createSessionCommands(facts),
       ...createTlsCommands(),
@@ -87,7 +90,7 @@ export class AdminCommands {
   }
 
   async run(request: CommandRequest): Promise<CommandAnswer> {
-    const { name, parameters, remoteAddress } = request;
+    const { name, parameters, body, remoteAddress } = request;
     const command = this.#byName.get(name);
     // ZooKeeper answers 200 with the error in the text, here and below. Health checks made for
     // ZooKeeper depend on that: they read the text, or take 200 as a sign that the process is
@@ -98,9 +101,10 @@ export class AdminCommands {
     const { authInfo, refusal } = await this.#evaluate(command, request);
     const isRoot = isGuarded(command, request);
     const isSuper = authInfo.some(({ scheme }) => scheme === "super");
+    const context = { facts, traceMask: this.#traceMask, parameters, body, isRoot, isSuper };
     const result: CommandResult =
       refusal === undefined
-        ? await command.run({ facts, traceMask: this.#traceMask, parameters, isRoot, isSuper })
+        ? await command.run(context)
         : {
             statusCode: refusal.statusCode,
             data: { error: refusal.error, reason: refusal.reason },

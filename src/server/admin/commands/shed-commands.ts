@@ -1,0 +1,48 @@
+/**
+ * The admin command `POST shed_connections` of ZooKeeper's master. It closes a share of the
+ * connections, so that their clients move to other servers. Here they lose no answer, and the share
+ * is exact.
+ */
+import { randomInt } from "node:crypto";
+import * as v from "valibot";
+import type { AdminCommand, CommandContext, CommandResult } from "./admin-command.ts";
+
+export const shedCommands: readonly AdminCommand[] = [
+  {
+    names: ["shed_connections", "shed"],
+    method: "POST",
+    needsRoot: true,
+    isStatusTrusted: true,
+    run: shed,
+  },
+];
+
+const order = v.pipe(
+  v.string(),
+  v.parseJson(),
+  v.object({
+    percentage: v.pipe(v.number(), v.integer(), v.minValue(0), v.maxValue(100)),
+    keep_local_sessions: v.optional(v.boolean(), false),
+  }),
+);
+
+const EXPECTED =
+  'Expected a JSON body such as {"percentage": 25}, with a whole number from 0 to 100';
+
+async function shed({ facts, body }: CommandContext): Promise<CommandResult<"shed_connections">> {
+  const parsed = v.safeParse(order, await body);
+  if (!parsed.success) {
+    const isFlag = v.getDotPath(parsed.issues[0]) === "keep_local_sessions";
+    const error = isFlag ? "keep_local_sessions: expected true or false" : EXPECTED;
+    return { statusCode: 400, data: { error } };
+  }
+  const { percentage, keep_local_sessions: keepsLocal } = parsed.output;
+  const { connections, closer } = facts.clients;
+  const open = [...connections].filter((one) => closer.isOpen(one) && !(keepsLocal && one.isLocal));
+  const count = Math.round((open.length * percentage) / 100);
+  let left = count;
+  const chosen = open.filter((_, at) => randomInt(open.length - at) < left && left-- > 0);
+  facts.shedAtMs = facts.clock.monotonicMs();
+  await closer.close(chosen);
+  return { data: { connections_shed: count, percentage_requested: percentage } };
+}
