@@ -29,7 +29,7 @@ slice servers-security "${vitest[@]}" test/integration/{accounts,audit,command-a
 slice servers-backups "${vitest[@]}" test/integration/{archive*,backup-*,blame,mirror*,restore-*,subtree}.test.ts
 slice servers-tools "${vitest[@]}" test/integration/{admin,completion,doctor,four-letter-words,health}.test.ts \
   test/integration/{image,machines,metrics,pipes,reload,scripts,server-settings,shell,signals}.test.ts \
-  test/integration/{status,taken-ports,tutorial}.test.ts
+  test/integration/{rebalance,status,taken-ports,tutorial}.test.ts
 slice servers-operator "${vitest[@]}" \
   test/integration/{fence-command,local-ensemble,member,member-restore,operator*,up-*}.test.ts
 slice console "${vitest[@]}" test/integration/console/*.test.ts
@@ -49,7 +49,7 @@ slice compat-security "${vitest[@]}" \
   test/compat/{audit,decrypt,*kerberos,operator-certificates,*sasl,stores,*tls,tokens}.test.ts
 slice compat-backups "${vitest[@]}" test/compat/{backup*,mirror,past-server,restore*,subtree}.test.ts
 slice compat-tools "${vitest[@]}" test/compat/{admin-server,console-*,doctor,figures,four-letter-words}.test.ts \
-  test/compat/{inspect,java-cli,shell,status,telegraf}.test.ts
+  test/compat/{inspect,java-cli,rebalance,shell,status,telegraf}.test.ts
 slice alerts "${vitest[@]}" test/compat/alerts/*.test.ts
 slice zookeeper "${vitest[@]}" test/compat/zookeeper-tests.test.ts
 slice zookeeper-security "${vitest[@]}" test/compat/security/*.test.ts

@@ -1174,6 +1174,11 @@ spec:
                     Consent to continue with the data of one member after the permanent loss of the
                     quorum. It is valid once, for the ensemble and transaction that it names. The
                     condition Recovered reports any problem.
+                rebalanceClients:
+                  type: boolean
+                  description: >-
+                    Whether the operator evens out the clients after a roll. Each client that it
+                    moves loses its connection once more. Off unless set.
                 paused:
                   type: boolean
                   description: Whether the operator only reports, and changes no member.

@@ -84,7 +84,7 @@ spec:
 
 The [operator](../kubernetes/tasks.md) runs it on Kubernetes.
 [\`ensemble up\`](../operate/running.md) runs it on one machine. It uses only \`replicas\`,
-\`observers\`, \`config\`, \`podTemplate.env\` and \`storage.retention.whenScaled\`. Other fields
+\`observers\`, \`config\`, \`rebalanceClients\`, \`podTemplate.env\` and \`storage.retention.whenScaled\`. Other fields
 must keep their defaults.
 
 `;

@@ -59,6 +59,9 @@ export const memberState = v.union([
         largest: v.array(v.object({ path: text })),
       }),
     ),
+    load: v.optional(
+      v.object({ clients: whole, uptime_ms: whole, shed_ago_ms: v.nullable(whole) }),
+    ),
     alerts: v.nullish(
       v.pipe(v.array(v.object({ alert: word, is_fault: flag })), v.maxLength(ALERTS_MAX)),
     ),

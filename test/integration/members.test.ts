@@ -61,6 +61,7 @@ describe("The members' reports", () => {
         dataRoom: id === leader ? expect.objectContaining({ state: "ample" }) : undefined,
         alerts: expect.any(Array),
         diskKeys: [],
+        load: { clients: expect.any(Number), uptimeMs: expect.any(Number), shedAgoMs: null },
         fenced: [],
         saslStep: 0,
         staged: null,

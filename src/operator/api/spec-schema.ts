@@ -160,6 +160,10 @@ export const SPEC_FIELDS = {
     600,
   ),
   recovery: RECOVERY_SCHEMA,
+  rebalanceClients: flag(
+    "Whether the operator evens out the clients after a roll. Each client that it moves loses " +
+      "its connection once more. Off unless set.",
+  ),
   paused: preset(flag("Whether the operator only reports, and changes no member."), false),
   hibernated: preset(flag("Whether to stop all members and keep their volumes."), false),
   deletionProtection: preset(

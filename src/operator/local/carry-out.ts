@@ -48,6 +48,8 @@ export async function carryOut(
       return members.removeMember(target, action, signal);
     case "transferLeadership":
       return members.transferLeadership(target, action, signal);
+    case "shedClients":
+      return members.shedClients(target, action, signal);
     case "deletePod":
       processes.replace(action.sid, action.uid);
       return;

@@ -10,6 +10,7 @@ import { FileError } from "../../system/files/index.ts";
 import { PortError } from "../../system/ports/index.ts";
 import type { Ensemble } from "../api/index.ts";
 import { saslStepOf } from "../login-settings.ts";
+import { isLeaderServing } from "../member-settings.ts";
 import {
   FailedHandOvers,
   KnownMembership,
@@ -338,6 +339,8 @@ function wantedOf({ spec }: Ensemble): EnsembleWanted {
     isPaused: false,
     isHibernated: false,
     isDeleted: false,
+    isLeaderServing: isLeaderServing(spec.config),
+    rebalancesClients: spec.rebalanceClients === true,
     import: null,
     recovery: null,
     saslStep: saslStepOf(spec.config),

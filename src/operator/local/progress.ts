@@ -30,6 +30,8 @@ export function describeProgress({ action }: EnsembleStep): Progress | null {
         reason: "LeadershipMoved",
         note: `member ${action.to} leads in place of member ${action.from}`,
       };
+    case "shedClients":
+      return { reason: "ClientsMoved", note: `member ${action.sid} sent some clients to others` };
     case "deletePod":
       return {
         reason: action.reason,

@@ -12,6 +12,7 @@ const USED_FIELDS: readonly string[] = [
   "spec.config",
   "spec.observers",
   "spec.podTemplate.env",
+  "spec.rebalanceClients",
   "spec.replicas",
   "spec.storage.retention.whenScaled",
 ];

@@ -120,4 +120,11 @@ export interface MemberAccess {
     change: { readonly from: number; readonly to: number },
     signal: AbortSignal,
   ): Promise<void>;
+
+  /** Makes a member close a share of its connections. @throws OperatorError MEMBERS_REFUSED */
+  shedClients(
+    target: EnsembleTarget,
+    change: { readonly sid: number; readonly percentage: number },
+    signal: AbortSignal,
+  ): Promise<void>;
 }

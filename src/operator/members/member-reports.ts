@@ -29,8 +29,9 @@ function reportOf(state: MemberState, leader: MemberState | null): ObservedRepor
   const lag = isSynced || state === leader ? lagOf(state, leader) : null;
   const epoch = epochOf(state, leader);
   const known = { zxid, epoch, lag, configVersion, voters, ensembleUid, diskProblem, settings };
-  const { tls, fenced, saslStep, diskKeys, dataRoom, staged, alerts } = state;
-  return { role, isSynced, ...known, tls, fenced, saslStep, diskKeys, dataRoom, staged, alerts };
+  const { tls, fenced, saslStep, diskKeys, dataRoom, staged, alerts, load } = state;
+  const optional = { tls, fenced, saslStep, diskKeys, dataRoom, staged, alerts, load };
+  return { role, isSynced, ...known, ...optional };
 }
 
 /** Returns a member's epoch. A learner that does not report its epoch is in its leader's epoch. */

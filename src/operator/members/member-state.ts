@@ -3,6 +3,7 @@ import type { AdminAnswer } from "../../admin/index.ts";
 import type {
   DiskProblem,
   ReportedAlert,
+  ReportedLoad,
   ReportedSettings,
   ReportedStaging,
   ReportedRoom,
@@ -28,6 +29,7 @@ export interface MemberState {
   readonly saslStep?: number | undefined;
   readonly diskKeys?: readonly string[] | undefined;
   readonly dataRoom?: ReportedRoom | undefined;
+  readonly load?: ReportedLoad | undefined;
   readonly alerts?: readonly ReportedAlert[] | undefined;
   /**
    * On a leader: how many transactions each synchronised learner is behind, by id. Null for a
@@ -49,7 +51,7 @@ export function toMemberState(answer: Answer): MemberState {
     const nothing = { zxid: 0n, epoch: 0, configVersion: 0n, ensembleUid: null, diskProblem: null };
     return { ...own, ...nothing, voters: null, learnerLags: new Map() };
   }
-  const { settings, tls, staged_restore: staged, data_room: room } = answer;
+  const { settings, tls, staged_restore: staged, data_room: room, load } = answer;
   const synced = answer.learners.filter((learner) => learner.is_synced);
   return {
     ...own,
@@ -71,6 +73,7 @@ export function toMemberState(answer: Answer): MemberState {
     fenced: answer.fenced,
     diskKeys: answer.disk_keys,
     dataRoom: room ? toReportedRoom(room) : undefined,
+    load: load && { clients: load.clients, uptimeMs: load.uptime_ms, shedAgoMs: load.shed_ago_ms },
     alerts: answer.alerts?.map(({ alert, is_fault: isFault }) => ({ alert, isFault })),
     learnerLags: new Map(synced.map(({ server_id, lag }) => [server_id, lag])),
   };

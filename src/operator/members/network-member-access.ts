@@ -4,7 +4,8 @@
  * waits for a name service. Requests with the password use TLS if the members have it. Reports
  * never do, because the operator needs them to replace certificates that no longer work.
  */
-import { askCommand, CHANGE, askAdmin, type AdminAddress } from "../../admin/index.ts";
+import { askCommand, CHANGE, askAdmin } from "../../admin/index.ts";
+import type { AdminAddress, AdminName, AdminOptions } from "../../admin/index.ts";
 import { formatHost } from "../../base/index.ts";
 import { ZkError, type MembershipChange } from "../../client/index.ts";
 import { CLIENT_PORT, MEMBER_PORTS } from "../desired/child.ts";
@@ -133,6 +134,16 @@ export class NetworkMemberAccess implements MemberAccess {
     throw refused(`Member ${from} did not hand over to member ${to}: ${refusal}`);
   }
 
+  async shedClients(
+    target: EnsembleTarget,
+    { sid, percentage }: Parameters<MemberAccess["shedClients"]>[1],
+    signal: AbortSignal,
+  ): Promise<void> {
+    const body = { percentage, keep_local_sessions: true };
+    const refusal = await this.#command(target, sid, ["shed_connections", sid, body], signal);
+    if (refusal !== null) throw refused(`Member ${sid} did not shed clients: ${refusal}`);
+  }
+
   async fencePod(
     target: EnsembleTarget,
     { by, uid }: Parameters<MemberAccess["fencePod"]>[1],
@@ -146,7 +157,7 @@ export class NetworkMemberAccess implements MemberAccess {
   async #command(
     target: EnsembleTarget,
     sid: number,
-    [name, argument]: readonly ["transfer_leadership" | "fence", number | string],
+    [name, argument, body]: readonly [AdminName, number | string, AdminOptions["body"]?],
     signal: AbortSignal,
   ): Promise<string | null> {
     const member = target.members.find((one) => one.sid === sid);
@@ -160,6 +171,7 @@ export class NetworkMemberAccess implements MemberAccess {
       ...CHANGE,
       authorization: `digest ${operatorCredentials(target.adminPassword)}`,
       parameters: { target: String(argument) },
+      body,
       bytesMax: ANSWER_BYTES_MAX,
       signal,
     });

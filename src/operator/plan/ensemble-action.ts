@@ -135,6 +135,8 @@ export type EnsembleAction =
       readonly fromVersion: bigint;
     }
   | { readonly kind: "transferLeadership"; readonly from: number; readonly to: number }
+  /** Close a share of a member's connections, so that their clients move to other members. */
+  | { readonly kind: "shedClients"; readonly sid: number; readonly percentage: number }
   | {
       readonly kind: "deletePod";
       readonly sid: number;

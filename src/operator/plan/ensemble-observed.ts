@@ -219,6 +219,14 @@ export interface ReportedStaging {
   readonly problem: string | null;
 }
 
+export interface ReportedLoad {
+  /** The clients whose sessions can move to another member. */
+  readonly clients: number;
+  readonly uptimeMs: number;
+  /** The time since it last shed clients; null if it never has. */
+  readonly shedAgoMs: number | null;
+}
+
 /** A member's report about itself. */
 export interface ObservedReport {
   /** `none` while it serves nobody; `learner` until it has become a follower or an observer. */
@@ -246,6 +254,8 @@ export interface ObservedReport {
   readonly saslStep?: number | undefined;
   /** The ids of the keys that its disk needs. @default none */
   readonly diskKeys?: readonly string[] | undefined;
+  /** Absent for a version that cannot shed clients. */
+  readonly load?: ReportedLoad | undefined;
   /** The uids of the pods that it keeps out; absent for a version without fences. */
   readonly fenced?: readonly string[] | undefined;
   /** Null if it stages nothing; absent while it starts, and for a version that cannot. */

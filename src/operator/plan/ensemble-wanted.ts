@@ -56,6 +56,8 @@ export interface EnsembleWanted {
   readonly isDeleted: boolean;
   /** Whether clients may connect to the leader. @default true */
   readonly isLeaderServing?: boolean;
+  /** Whether clients are evened out after a roll. @default false */
+  readonly rebalancesClients?: boolean;
   /** The import of another ensemble's servers; null if the ensemble does not start with one. */
   readonly import: {
     /** Whether those servers leave once all members have joined. */

@@ -45,6 +45,7 @@ import {
   planImported,
   planTakeOver,
 } from "./import.ts";
+import { planRebalance } from "./rebalance.ts";
 import { planRecovered, planRecovery, planStop, planSurvivor } from "./recover.ts";
 import { planRelocation } from "./relocate.ts";
 import { describeStaging, planFailedPod, planRestore } from "./restore.ts";
@@ -136,7 +137,9 @@ export function planEnsemble(wanted: EnsembleWanted, observed: EnsembleObserved)
   // Marks on claims only record facts, so they are made when nothing else can be done.
   const marking = phase === "Running" ? findUnmarked(view) : null;
   if (marking !== null) return { ...step, action: marking };
-  return wanted.isPaused ? step : withTls(view, withStaging(view, step));
+  if (wanted.isPaused) return step;
+  const next = withTls(view, withStaging(view, step));
+  return (next.progress === "AsWanted" && isIdle(next) ? planRebalance(view) : null) ?? next;
 }
 
 /** A restore that waits for members holds up no repair, but it is what the user waits for. */

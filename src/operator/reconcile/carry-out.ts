@@ -63,6 +63,8 @@ export async function carryOut(
       return members.takeOver(target, action, signal);
     case "transferLeadership":
       return members.transferLeadership(target, action, signal);
+    case "shedClients":
+      return members.shedClients(target, action, signal);
     case "fencePod":
       return members.fencePod(target, action, signal);
     case "deletePod":

@@ -24,6 +24,7 @@ export function wantedOf({ object, ensemble, restore, defaultImage }: Subject): 
     isHibernated: spec.hibernated,
     isDeleted: isBeingDeleted(object),
     isLeaderServing: isLeaderServing(spec.config),
+    rebalancesClients: spec.rebalanceClients === true,
     import:
       spec.bootstrap.import === undefined ? null : { takesOver: spec.bootstrap.import.takeOver },
     restore: wantedRestore(ensemble, restore),

@@ -19,7 +19,8 @@ import { fc } from "../../support/seeded-fast-check.ts";
 /** These situations have no TLS and no nodes: `tls.test.ts` and the simulation cover those. */
 type Action = Exclude<
   EnsembleStep["action"],
-  CertificateAction | { kind: "recordTls" | "recordSasl" | "fencePod" | "abandonPod" }
+  | CertificateAction
+  | { kind: "recordTls" | "recordSasl" | "fencePod" | "abandonPod" | "shedClients" }
 >;
 type Kind = Action["kind"];
 type Check<K extends Kind> = (

@@ -170,7 +170,8 @@ export class OperatorModel {
       case "changeStores":
         kube.tls.carryOut(action, snapshot.spec.wanted.tls?.caGeneration ?? 0);
         return;
-      // The simulated ensembles have no SASL.
+      // The simulated ensembles have no SASL, and report no clients.
+      case "shedClients":
       case "recordSasl":
       case "wait":
       case "none":

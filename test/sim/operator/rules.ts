@@ -133,6 +133,7 @@ export class Rules {
       case "recordAdopted":
       case "recordStaging":
       case "recordRunning":
+      case "shedClients":
       case "recordSasl":
       case "recordTls":
       case "createAuthority":

@@ -63,6 +63,8 @@ function nameAction(
       return ["TakenOver", `The members replaced servers ${action.leaving.join(", ")} as voters`];
     case "transferLeadership":
       return ["LeadershipMoved", `${pod(action.to)} leads in place of ${pod(action.from)}`];
+    case "shedClients":
+      return ["ClientsMoved", `${pod(action.sid)} closed ${action.percentage}% of its connections`];
     case "deletePod":
       return [action.reason, `Pod ${pod(action.sid)} was deleted so that it is recreated`];
     case "fencePod":

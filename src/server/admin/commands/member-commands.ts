@@ -42,6 +42,7 @@ function memberState({ facts }: CommandContext): CommandResult<"member_state"> {
       learners: learnersOf(parts),
       data_room: roomOf(parts),
       alerts: alertsOf(facts),
+      load: loadOf(facts),
       ...(facts.stagedRestore && { staged_restore: facts.stagedRestore() }),
     },
   };
@@ -83,6 +84,15 @@ function roomOf({ memory: { room } }: ServerParts) {
     server_id: room.serverId,
     memory_bytes: room.memoryBytes,
     largest: room.largest,
+  };
+}
+
+/** Counts the clients that could move to another server. */
+function loadOf({ clients: { connections }, uptimeMs, shedAtMs, clock }: ServerFacts) {
+  return {
+    clients: [...connections].filter(({ isOpen, isLocal }) => isOpen && !isLocal).length,
+    uptime_ms: uptimeMs,
+    shed_ago_ms: shedAtMs === null ? null : Math.floor(clock.monotonicMs() - shedAtMs),
   };
 }
 

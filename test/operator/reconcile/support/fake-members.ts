@@ -270,6 +270,11 @@ export class FakeMembers implements MemberAccess {
     }));
   }
 
+  /** The fake members report no clients, so the planner never asks for this. */
+  shedClients(): Promise<void> {
+    return Promise.reject(refusal());
+  }
+
   fencePod(_target: EnsembleTarget, { by, uid }: { by: number; uid: string }): Promise<void> {
     if (this.refuses) return Promise.reject(refusal());
     this.deeds.push(`fence by ${by}`);

@@ -140,6 +140,7 @@ export class World {
           this.members(target.ensemble.metadata.name).takeOver(target, change),
         fencePod: (target, change) =>
           this.members(target.ensemble.metadata.name).fencePod(target, change),
+        shedClients: (target) => this.members(target.ensemble.metadata.name).shedClients(),
         transferLeadership: (target, change) =>
           this.members(target.ensemble.metadata.name).transferLeadership(target, change),
       },
