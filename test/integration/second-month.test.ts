@@ -86,29 +86,41 @@ test("servers that restart before each snapshot is due still take snapshots", as
   await eventually("each has a snapshot", () => group.ids.every(hasSnapshot));
 });
 
-test("a leader hands over before its counter ends, and clients keep their connections", async () => {
-  const root = path.resolve(import.meta.dirname, "../..");
-  const file = "src/server/requests/leadership.ts";
-  const edits = JSON.stringify([{ file, find: "2 ** 32 - 2 ** 22", replace: "100" }]);
-  const plant = `import { plantEdits } from "file://${root}/test/sim/machine/substitution.ts"; plantEdits(${edits})`;
-  const group = await started(
-    TestEnsemble.layOut(3, STEADY, {
-      timeoutMs: 120_000,
-      nodeFlags: ["--import", `data:text/javascript,${encodeURIComponent(plant)}`],
-      argsOf: ({ zooCfgPath }) => [`${root}/src/main/ensemble.ts`, "server", zooCfgPath],
-    }),
-  );
-  await group.start("ensemble");
-  const open = (id: number) => RawSession.open({ port: group.clientPort(id), timeoutMs: 10_000 });
-  const sessions = await Promise.all(group.ids.map(open));
-  const epochs = new Set<number>();
-  const hasNewEpoch = async (): Promise<boolean> => {
-    const write = (one: RawSession) => one.request(OpCode.setData, setDataOf("/"));
-    for (const reply of await Promise.all(sessions.map(write))) {
-      expect(reply?.err).toBe(0);
-      epochs.add(zxidEpoch(reply!.zxid));
-    }
-    return epochs.size > 1;
-  };
-  await eventually("a new epoch has begun", hasNewEpoch, 60_000, 0);
-});
+test.for([
+  { kind: "a leader", count: 3, observers: [] },
+  { kind: "an only voter", count: 2, observers: [2] },
+  { kind: "a standalone server", count: 1, observers: [] },
+])(
+  "$kind begins an epoch before its counter ends, and keeps its clients",
+  async ({ count, observers }) => {
+    const root = path.resolve(import.meta.dirname, "../..");
+    const file = "src/server/requests/leadership.ts";
+    const edits = JSON.stringify([{ file, find: "2 ** 32 - 2 ** 22", replace: "100" }]);
+    const plant = `import { plantEdits } from "file://${root}/test/sim/machine/substitution.ts"; plantEdits(${edits})`;
+    const group = await started(
+      TestEnsemble.layOut(
+        count,
+        { ...STEADY, standaloneEnabled: count === 1 },
+        {
+          observers,
+          timeoutMs: 120_000,
+          nodeFlags: ["--import", `data:text/javascript,${encodeURIComponent(plant)}`],
+          argsOf: ({ zooCfgPath }) => [`${root}/src/main/ensemble.ts`, "server", zooCfgPath],
+        },
+      ),
+    );
+    await group.start("ensemble");
+    const open = (id: number) => RawSession.open({ port: group.clientPort(id), timeoutMs: 10_000 });
+    const sessions = await Promise.all(group.ids.map(open));
+    const epochs = new Set<number>();
+    const hasNewEpoch = async (): Promise<boolean> => {
+      const write = (one: RawSession) => one.request(OpCode.setData, setDataOf("/"));
+      for (const reply of await Promise.all(sessions.map(write))) {
+        expect(reply?.err).toBe(0);
+        epochs.add(zxidEpoch(reply!.zxid));
+      }
+      return epochs.size > 1;
+    };
+    await eventually("a new epoch has begun", hasNewEpoch, 60_000, 0);
+  },
+);

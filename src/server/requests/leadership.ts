@@ -58,8 +58,11 @@ export class Leadership {
     return this.#options.hold.isOn;
   }
 
-  /** Hands over to `target`, or to any voter, and waits until there is a leader in service. */
-  async handOver(target: bigint | undefined): Promise<HandOverOutcome> {
+  /**
+   * Hands over to `target`, or to any voter, and waits until there is a leader in service.
+   * @param stays whether the target is this server, the only voter, which begins a new epoch.
+   */
+  async handOver(target: bigint | undefined, stays = false): Promise<HandOverOutcome> {
     const { replica, hold, clock, logger } = this.#options;
     const { peer } = replica;
     const { leader, leaderSid } = peer;
@@ -67,7 +70,7 @@ export class Leadership {
       return { kind: "refused", problem, leader: peer.isServing ? leaderSid : undefined };
     };
     if (leader === undefined) return refused("not-leading");
-    const problem = leader.handOver.begin(target);
+    const problem = leader.handOver.begin(target, stays);
     if (problem !== undefined) return refused(problem);
     const startedAtMs = clock.monotonicMs();
     replica.schedule();
@@ -75,7 +78,7 @@ export class Leadership {
     logger.info("Handing over the leadership", { target });
     const next = await this.#nextLeader();
     const tookMs = Math.round(clock.monotonicMs() - startedAtMs);
-    if (next === undefined || next === leaderSid) {
+    if (next === undefined || (stays ? peer.leader === leader : next === leaderSid)) {
       const afterElection = next === undefined ? "no-leader" : "not-elected";
       const why = peer.leader === leader ? leader.handOver.failure : afterElection;
       logger.warn("The leadership was not handed over", { target, leader: next, why, tookMs });
@@ -97,11 +100,13 @@ export class Leadership {
 
   /** Begins a new epoch by a hand-over if the counter nears its end. Call at each turn. */
   keep(nowMs: number): void {
-    const { leader } = this.#options.replica.peer;
+    const { peer } = this.#options.replica;
+    const { leader } = peer;
     if (leader === undefined || nowMs < this.#nextTryAtMs) return;
     const isLate = zxidCounter(leader.newestZxid) >= LATE_COUNTER;
     this.#nextTryAtMs = nowMs + (isLate ? RETRY_MS : 1000);
-    if (isLate) void this.handOver(undefined);
+    const isAlone = peer.membership.voters.length === 1;
+    if (isLate) void this.handOver(isAlone ? peer.leaderSid : undefined, isAlone);
   }
 
   /** Handles an event of the core; must be called for all events. */

@@ -52,10 +52,11 @@ function handOverProblem(
   { sid, configs }: PeerContext,
   learners: LearnerTable,
   target: bigint | undefined,
+  mayStay: boolean,
 ): HandOverProblem | undefined {
   const candidates = [...learners.all()].filter((learner) => isCandidate(learner, configs));
   if (target === undefined) return candidates.length === 0 ? "no-candidate" : undefined;
-  if (target === sid) return "leads-already";
+  if (target === sid) return mayStay ? undefined : "leads-already";
   if (configs.isObserver(target)) return "no-voter";
   if (!configs.electors.has(target)) return "unknown-server";
   return candidates.some((learner) => learner.sid === target) ? undefined : "not-in-sync";
@@ -110,14 +111,15 @@ export class HandOver {
   /**
    * Begins to hand over to `target`, or to any voter if it is undefined. Returns the problem if
    * that is impossible. Call only on a serving leader. Later the role ends with a successor, or a
-   * "release" event reports that the hand-over has failed.
+   * "release" event reports that the hand-over has failed. With `mayStay`, an only voter can name
+   * itself, to begin a new epoch.
    */
-  begin(target: bigint | undefined): HandOverProblem | undefined {
+  begin(target: bigint | undefined, mayStay = false): HandOverProblem | undefined {
     const { outbox, history, nowMs } = this.#context;
     if (this.#isUnderWay) return "under-way";
     // Learners that were ineligible last time are asked again.
     for (const learner of this.#learners.all()) learner.ineligibility = undefined;
-    const problem = handOverProblem(this.#context, this.#learners, target);
+    const problem = handOverProblem(this.#context, this.#learners, target, mayStay);
     if (problem !== undefined) return problem;
     this.#isUnderWay = true;
     this.#target = target;
@@ -167,8 +169,9 @@ export class HandOver {
     else if (step !== "wait") this.#successor = this.#finish(step);
   }
 
-  /** Returns the learner to hand over to now, or whether to wait or to give up. */
-  #check(committed: bigint | undefined): Learner | "wait" | "give-up" {
+  /** Returns the server to hand over to now, or whether to wait or to give up. */
+  #check(committed: bigint | undefined): Pick<Learner, "sid"> | "wait" | "give-up" {
+    const { sid } = this.#context;
     const waitedMs = this.#context.nowMs - this.#startedAtMs;
     if (waitedMs > HAND_OVER_MS_MAX || this.#isCrowded()) return "give-up";
     const candidates = [...this.#learners.all()].filter(
@@ -176,12 +179,13 @@ export class HandOver {
         isCandidate(learner, this.#context.configs) &&
         (this.#target ?? learner.sid) === learner.sid,
     );
-    if (candidates.length === 0) return "give-up";
+    if (candidates.length === 0 && this.#target !== sid) return "give-up";
     if (committed === undefined) return "wait";
     for (const learner of this.#learners.all()) if (this.#isAwaited(learner)) return "wait";
     // Requests that came before a HOLD, and that the layer above has yet to propose.
     const { events } = this.#context.outbox.pending;
     if (events.some(({ kind }) => kind === "packet")) return "wait";
+    if (this.#target === sid) return this.#canQuorumGoOn() ? { sid } : "wait";
     const best = this.#best(
       candidates.filter((learner) => isAwake(learner) && learner.reachedZxid >= committed),
     );
@@ -203,7 +207,7 @@ export class HandOver {
   }
 
   /** Announces `target` as the next leader to the learners that know hand-overs. */
-  #finish(target: Learner): Successor {
+  #finish(target: Pick<Learner, "sid">): Successor {
     const { sid, configs, outbox, history, currentEpoch, logger } = this.#context;
     for (const { sid: learner, hold } of this.#learners.all()) {
       if (hold === "asked") logger.warn("Learner is too slow for the hand-over", { learner });
