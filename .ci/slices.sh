@@ -93,7 +93,8 @@ slice pods-lost-nodes "${vitest[@]}" test/cluster/lost-nodes.test.ts
 slice pods-restores "${vitest[@]}" test/cluster/{restores,stores}.test.ts
 slice pods-copies "${vitest[@]}" test/cluster/copies.test.ts
 slice pods-security "${vitest[@]}" test/cluster/{cert-manager,secrets,tls}.test.ts
-slice pods-migration "${vitest[@]}" test/cluster/{adopt,image-line,import}.test.ts
+slice pods-adopt "${vitest[@]}" test/cluster/adopt.test.ts
+slice pods-migration "${vitest[@]}" test/cluster/{image-line,import}.test.ts
 slice pods-release "${vitest[@]}" test/cluster/release.test.ts
 for part in 1 2; do
   slice "pods-soak-$part" ENSEMBLE_SEED=SEED ENSEMBLE_SOAK_MINUTES=15 "${vitest[@]}" test/cluster/soak.test.ts
