@@ -14,7 +14,11 @@ import { eventually } from "../support/eventually.ts";
 import { installApacheZooKeeper } from "../support/installs/apache-zookeeper.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
 
-const SETTINGS = { "ensemble.clickhouse": true, "admin.enableServer": false };
+const SETTINGS = {
+  "ensemble.clickhouse": true,
+  "admin.enableServer": false,
+  maxSessionTimeout: 120_000,
+};
 const ONLY_READS = { readsMany: true, checksAbsence: false };
 
 const install = (): Promise<unknown> => installApacheZooKeeper("3.9");
@@ -44,7 +48,7 @@ test("a leader of 0.2.0 ends the connections that were promised more", async () 
   await group.start("ensemble", [1, 2]);
   await group.start("ensemble", 3);
   const port = group.clientPort(1);
-  const open = () => RawSession.open({ port, timeoutMs: 10_000 });
+  const open = () => RawSession.open({ port, timeoutMs: 120_000 });
   const [promised, other] = [await open(), await open()];
   expect(await readOffer(promised)).toMatchObject({ checksAbsence: true });
   await group.stop(2);

@@ -52,14 +52,14 @@ describe("A server", () => {
   });
 
   test("announces the features and the longest request of the ensemble, not its own", async () => {
-    const ensemble = await TestEnsemble.layOut(3, { syncLimit: 20 });
+    const ensemble = await TestEnsemble.layOut(3, { syncLimit: 20, maxSessionTimeout: 120_000 });
     onTestFinished(() => ensemble.dispose());
     const own = "ensemble.clickhouse=true\nextendedTypesEnabled=true\njute.maxbuffer=4000000\n";
     const lines = [own, "jute.maxbuffer=3000000\n", "jute.maxbuffer=2000000\n"];
     for (const { id, zooCfgPath } of ensemble.members) await appendFile(zooCfgPath, lines[id - 1]!);
     await ensemble.start("ensemble", [1, 2]);
     expect(await ensemble.whenLed([1, 2])).toBe(2);
-    const session = await RawSession.open({ port: ensemble.clientPort(1), timeoutMs: 10_000 });
+    const session = await RawSession.open({ port: ensemble.clientPort(1), timeoutMs: 120_000 });
     const offer = { readsMany: true, checksAbsence: true, createsTtl: false };
     expect(await readOffer(session)).toEqual({ ...offer, requestBytesMax: 3_000_000 });
     expect(await tryCheck(ensemble.clientPort(1))).toEqual([ErrorCode.ok, ErrorCode.ok]);

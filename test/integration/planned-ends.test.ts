@@ -10,9 +10,11 @@ import { eventually } from "../support/eventually.ts";
 import { findFreePorts } from "../support/processes/ports.ts";
 
 const timeout = 240_000;
+/** The writers send no pings while they wait for each other to connect. */
+const PATIENT = { syncLimit: 20, maxSessionTimeout: 60_000 };
 
 async function start(count: number, config: ZooCfg = {}): Promise<TestEnsemble> {
-  const group = await layOutReconfigurable(count, { syncLimit: 20, ...config });
+  const group = await layOutReconfigurable(count, { ...PATIENT, ...config });
   onTestFinished(() => group.dispose());
   for (const id of group.ids) await startListing(group, id, group.ids);
   await group.whenServing();
@@ -82,7 +84,7 @@ test("a leader that cannot hand over completes its followers' writes", { timeout
 test("an observer loses no answer when the follower before it leaves", { timeout }, async () => {
   const [observerMasterPort = 0] = await findFreePorts(1);
   const layout = { observers: [4], hasOwnAddresses: true };
-  const group = await layOutSteady(4, { observerMasterPort }, layout);
+  const group = await layOutSteady(4, { ...PATIENT, observerMasterPort }, layout);
   onTestFinished(() => group.dispose());
   await group.start("ensemble", [1, 2, 3]);
   // The only follower that runs is the one that the observer learns from.

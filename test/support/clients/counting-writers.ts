@@ -32,7 +32,7 @@ export class CountingWriters {
     const client = await group.client(ids);
     for (const id of ids.flatMap((one) => Array.from({ length: each }, () => one))) {
       const node = await client.create(`/counter-${CountingWriters.#count++}`, "");
-      const session = await RawSession.open({ port: group.clientPort(id), timeoutMs: 10_000 });
+      const session = await RawSession.open({ port: group.clientPort(id), timeoutMs: 60_000 });
       all.#writers.push({ node, session, answered: 0 });
     }
     await client.close();
