@@ -3,6 +3,7 @@
  * times the processor time. `fuzz/slow-inputs.test.ts` does the same for random shapes of text.
  */
 import { describe, expect, test } from "vitest";
+import { assert } from "../src/base/index.ts";
 import { readTextLines } from "../src/cli/shared/read-text-lines.ts";
 import { parseServerConfig } from "../src/config/index.ts";
 import { jsonLines } from "../src/kube/json-lines.ts";
@@ -15,6 +16,7 @@ import {
   EventType,
   FrameDecoder,
   JuteWriter,
+  KeeperOpCode,
   OpCode,
   SnapshotBodyDecoder,
 } from "../src/wire/index.ts";
@@ -27,7 +29,9 @@ import {
   LeaderRig,
   createBody,
   createOp,
+  deleteBody,
   multiBody,
+  noBody,
   setDataBody,
 } from "./tree/support/leader-rig.ts";
 
@@ -72,6 +76,12 @@ function request(type: number, body: (writer: JuteWriter) => void) {
   };
 }
 
+/** Returns the work of `count` steps, none of whose transactions is applied. */
+function pending(count: number, step: (rig: LeaderRig, index: number) => void) {
+  const rig = new LeaderRig({ windowMax: Infinity, clickHouse: true });
+  return () => many(count, (index) => step(rig, index));
+}
+
 const aclOf = (size: number): Acl[] =>
   many(size, (index) => ({ perms: 31, id: { scheme: "digest", id: `user${index}:hash` } }));
 const setOp = (path: string): MultiOp => ({
@@ -92,6 +102,27 @@ const REQUESTS: Case[] = [
   ["entries of an ACL", 3000, (n) => write(OpCode.create, createBody("/a", { acl: aclOf(n) }))],
   ["creations in a multi", 2000, (n) => multi(many(n, (index) => createOp(`/${index}`)))],
   ["ephemeral and sequential ones", 2000, (n) => multi(many(n, () => createOp("/a", "", 2)))],
+  [
+    "pending sessions that create a node and close",
+    1500,
+    (n) =>
+      pending(n, (rig, index) => {
+        const caller = { sessionId: BigInt(index + 1) };
+        rig.propose(OpCode.create, createBody(`/${index}`, { flags: 1 }), caller);
+        const { txn } = rig.propose(OpCode.closeSession, noBody, caller);
+        assert("paths" in txn && txn.paths?.length === 1, "the close lists the node");
+      }),
+  ],
+  [
+    "pending subtrees that are removed",
+    500,
+    (n) =>
+      pending(n, (rig, index) => {
+        rig.propose(OpCode.multi, multiBody([createOp(`/${index}`), createOp(`/${index}/a`)]));
+        const { txn } = rig.propose(KeeperOpCode.removeRecursive, deleteBody(`/${index}`, 2));
+        assert("txns" in txn && txn.txns.length === 4, "two deletions lie between two marks");
+      }),
+  ],
   [
     "changes of one node in a multi",
     4000,

@@ -45,9 +45,12 @@ function removeRecursive(nodes: NodeWrites, request: PrepareRequest, op: Operati
   const parent = changes.parentOf(path);
   if (parent === undefined) return check(nodes, op);
   if (!nodes.mayDo(parent, Perms.delete, request)) return ErrorCode.noAuth;
-  const paths = changes.subtree(path.text);
-  const bytes = paths.reduce((sum, each) => sum + Buffer.byteLength(each), 0);
-  if (paths.length > nodesMax || bytes > REMOVAL_BYTES_MAX) return ErrorCode.notEmpty;
+  const paths: string[] = [];
+  let bytes = 0;
+  for (const each of changes.subtree(path.text)) {
+    bytes += Buffer.byteLength(each);
+    if (paths.push(each) > nodesMax || bytes > REMOVAL_BYTES_MAX) return ErrorCode.notEmpty;
+  }
   for (const each of paths) {
     const node = changes.get(path.setText(each));
     if (node !== undefined && !nodes.mayDo(node, Perms.delete, request)) return ErrorCode.noAuth;

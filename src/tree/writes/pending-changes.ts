@@ -14,6 +14,7 @@ import type { NodeTable } from "../nodes/node-table.ts";
 import { PathKey } from "../nodes/path-key.ts";
 import { NO_ROW } from "../nodes/stat-pages.ts";
 import { STAT_ROW_BYTES, type ChangeStamp } from "../nodes/stat-row.ts";
+import { PendingCreations } from "./pending-creations.ts";
 import { PendingNode } from "./pending-node.ts";
 import { PendingRecords } from "./pending-records.ts";
 
@@ -22,6 +23,7 @@ export class PendingChanges {
   readonly #tree: DataTree;
   readonly #table: NodeTable;
   readonly #records = new PendingRecords();
+  readonly #creations = new PendingCreations(this.#records);
   /** For each owner of a node that is not created yet: the newest such zxid, oldest first. */
   readonly #newOwners = new Map<bigint, bigint>();
   readonly #digest = new TreeDigest();
@@ -123,32 +125,38 @@ export class PendingChanges {
 
   /** Returns the paths of the nodes that a session will own. */
   ephemeralsOf(sessionId: bigint): string[] {
-    const isOwned = (node: PendingNode | undefined): boolean =>
-      node?.exists === true && node.ephemeralOwner === sessionId;
-    const key = this.#parentPath;
-    const present = this.#tree.ephemeralsOf(sessionId);
-    const paths = new Set(present.filter((path) => isOwned(this.get(key.setText(path)))));
-    for (const node of this.#newOwners.has(sessionId) ? this.#records.newest() : []) {
-      if (isOwned(node)) paths.add(this.#records.pathOf(node));
-    }
-    return Array.from(paths);
+    const isOwned = (path: string): boolean => this.#at(path)?.ephemeralOwner === sessionId;
+    const present = this.#tree.ephemeralsOf(sessionId).filter(isOwned);
+    if (!this.#newOwners.has(sessionId)) return present;
+    const created = Array.from(this.#creations.of(sessionId)).filter(isOwned);
+    return Array.from(new Set(present.concat(this.#inQueueOrder(created))));
   }
 
-  /** Returns the paths of the nodes that will be at and below `path`, in no particular order. */
-  subtree(path: string): string[] {
-    const paths = new Set<string>();
-    for (const node of this.#table.walk(path)) paths.add(node.path);
-    for (const node of this.#records.newest()) {
-      const changed = this.#records.pathOf(node);
-      if (!node.exists) paths.delete(changed);
-      else if (changed === path || changed.startsWith(`${path}/`)) paths.add(changed);
+  /** Yields the paths that will be at and below `path`. Nothing may change meanwhile. */
+  *subtree(path: string): Generator<string> {
+    const top = this.#at(path);
+    if (top === undefined) return;
+    const hasChildren = top.childCount > 0;
+    const paths = new Set([path]);
+    yield path;
+    if (!hasChildren) return;
+    const isNext = (each: string): boolean => !paths.has(each) && this.#at(each) !== undefined;
+    for (const { path: each } of this.#table.walk(path)) {
+      if (!isNext(each)) continue;
+      paths.add(each);
+      yield each;
     }
-    return Array.from(paths);
+    const presentCount = paths.size;
+    for (const parent of paths) {
+      for (const child of this.#creations.of(parent)) if (isNext(child)) paths.add(child);
+    }
+    yield* this.#inQueueOrder(Array.from(paths).slice(presentCount));
   }
 
   /** Drops the changes of transactions up to `zxid`, because the tree has applied them. */
   applied(zxid: bigint): void {
     this.#records.dropUpTo(zxid);
+    if (this.#records.count === 0) this.#creations.clear();
     if (this.#newOwners.size === 0) return;
     for (const [owner, newest] of this.#newOwners) {
       if (newest > zxid) return;
@@ -166,6 +174,16 @@ export class PendingChanges {
   rollBack(): void {
     this.#records.dropAfter(this.#lastRowBefore);
     this.#digest.copyFrom(this.#digestBefore);
+  }
+
+  #at(path: string): PendingNode | undefined {
+    return this.get(this.#parentPath.setText(path));
+  }
+
+  /** Sorts paths that have records by the age of their newest ones. */
+  #inQueueOrder(paths: readonly string[]): string[] {
+    const placed = paths.map((path) => ({ path, at: this.#at(path)?.pathAt ?? 0 }));
+    return placed.sort((left, right) => left.at - right.at).map(({ path }) => path);
   }
 
   #future(path: PathKey, unchanged: PendingNode): PendingNode | undefined {

@@ -27,6 +27,7 @@ export class PendingRecords implements KeyedRows<PathKey> {
   #firstRow = NO_ROW;
   #lastRow = NO_ROW;
   #freeRow = NO_ROW;
+  #unseenRow = NO_ROW;
   #paths = new DataView(new ArrayBuffer(0));
   #pathsCapacity = 0;
   #pathsEnd = 0;
@@ -49,13 +50,11 @@ export class PendingRecords implements KeyedRows<PathKey> {
     return this.#key.setField(this.#paths, record.pathAt).text;
   }
 
-  /** Returns the records that are the newest of their paths, oldest first. */
-  newest(): PendingNode[] {
-    const records: PendingNode[] = [];
-    for (let one = this.#byRow[this.#firstRow]; one !== undefined; one = this.#byRow[one.nextRow]) {
-      if (one.isNewest) records.push(one);
-    }
-    return records;
+  /** Yields the records that were queued since the last call, or all of them; oldest first. */
+  *takeUnseen(isAll: boolean): Generator<PendingNode> {
+    let one = this.#byRow[isAll ? this.#firstRow : this.#unseenRow];
+    this.#unseenRow = NO_ROW;
+    for (; one !== undefined; one = this.#byRow[one.nextRow]) yield one;
   }
 
   /**
@@ -86,6 +85,7 @@ export class PendingRecords implements KeyedRows<PathKey> {
     if (this.count++ === 0) this.#firstRow = row;
     else this.#byRow[this.#lastRow]!.nextRow = row;
     this.#lastRow = row;
+    if (this.#unseenRow === NO_ROW) this.#unseenRow = row;
     return record;
   }
 
@@ -94,6 +94,7 @@ export class PendingRecords implements KeyedRows<PathKey> {
     for (let first = this.#byRow[this.#firstRow]; first !== undefined;) {
       if (first.zxid > zxid) return;
       this.#firstRow = first.nextRow;
+      if (this.#unseenRow === first.row) this.#unseenRow = first.nextRow;
       this.#free(first);
       first = this.#byRow[this.#firstRow];
     }
@@ -108,6 +109,7 @@ export class PendingRecords implements KeyedRows<PathKey> {
     for (; one !== undefined; one = this.#byRow[one.nextRow]) dropped.push(one);
     for (const record of dropped.reverse()) {
       this.#free(record);
+      if (this.#unseenRow === record.row) this.#unseenRow = NO_ROW;
       this.#pathsEnd = record.pathAt;
       const replaced = this.#byRow[record.replacedRow];
       if (replaced === undefined) continue;

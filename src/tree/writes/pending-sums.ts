@@ -24,8 +24,8 @@ interface Entry<Key> extends Amount {
 
 const nothing: Amount = { count: 0, bytes: 0 };
 
-/** Number of applied entries that are kept before they are discarded together. */
-const DEAD_ENTRIES_MAX = 1024;
+/** Applied entries are discarded together, when they are so many and half of all. */
+const DEAD_ENTRIES_MIN = 1024;
 
 export class PendingSums<Key> {
   readonly #sums = new Map<Key, Sum<Key>>();
@@ -57,7 +57,7 @@ export class PendingSums<Key> {
       this.#change(entry, -1);
     }
     if (this.#head === this.#entries.length) this.#entries.length = 0;
-    else if (this.#head < DEAD_ENTRIES_MAX) return;
+    else if (this.#head < Math.max(DEAD_ENTRIES_MIN, this.#entries.length / 2)) return;
     else this.#entries = this.#entries.slice(this.#head);
     this.#head = 0;
   }
