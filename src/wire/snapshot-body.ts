@@ -26,6 +26,8 @@ export interface SnapshotNode {
 export interface SnapshotSource {
   /** Global sessions and their timeouts in milliseconds. */
   sessions(): readonly (readonly [sessionId: bigint, timeoutMs: number])[];
+  /** The same sessions, from a source that can give them without a copy. */
+  readonly globalSessions?: ReadonlyMap<bigint, number>;
   /** ACLs by index; indexes are positive. */
   acls(): readonly (readonly [index: number, acl: readonly Acl[]])[];
   /** Nodes, parents before their children, the root first with path "". */
@@ -52,6 +54,8 @@ export interface SnapshotSink {
   takeEncoded?(nodes: EncodedNodes): void;
 }
 
+const SESSION_CHUNK_BYTES = 256 * 1024;
+
 /** Encodes a snapshot body; yields a chunk whenever it has about `chunkBytes`. */
 export function* encodeSnapshotBody(
   source: SnapshotSource,
@@ -71,13 +75,18 @@ export function* lendSnapshotBody(
     writer.rewind(0);
     return chunk;
   };
-  const sessions = source.sessions();
-  writer.writeInt(sessions.length);
+  // Their number comes first, so all sessions are encoded in one step. Their bytes leave in many.
+  const sessions = source.globalSessions ?? source.sessions();
+  writer.writeInt("size" in sessions ? sessions.size : sessions.length);
   for (const [sessionId, timeoutMs] of sessions) {
     writer.writeLong(sessionId);
     writer.writeInt(timeoutMs);
   }
   const acls = source.acls();
+  if (writer.length > SESSION_CHUNK_BYTES) {
+    const all = lend();
+    for (let at = 0; at < all.length;) yield all.subarray(at, (at += SESSION_CHUNK_BYTES));
+  }
   writer.writeInt(acls.length);
   for (const [index, acl] of acls) {
     writer.writeLongNumber(index);

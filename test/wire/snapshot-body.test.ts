@@ -55,6 +55,19 @@ describe("snapshot body", () => {
     expect(whole.subarray(-5).toString("hex")).toBe("000000012f");
   });
 
+  test("has many sessions in several chunks, as they were at the first", () => {
+    const pairs = Array.from({ length: 50_000 }, (_, id) => [BigInt(id), 4000] as const);
+    const globalSessions = new Map(pairs);
+    const { items, sink } = collector();
+    const decoder = new SnapshotBodyDecoder(sink);
+    for (const chunk of encodeSnapshotBody({ ...source, globalSessions })) {
+      expect(chunk.length).toBeLessThanOrEqual(256 * 1024);
+      globalSessions.clear();
+      decoder.push(chunk);
+    }
+    expect(items.slice(49_999)).toEqual([pairs.at(-1), ...expected.slice(2)]);
+  });
+
   test("is read as it was written, split at any offset, without the bytes that follow it", () => {
     for (let at = 0; at <= whole.length; at++) {
       const { items, sink } = collector();
