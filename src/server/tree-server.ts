@@ -188,6 +188,7 @@ export class TreeServer implements ClientGate {
   closed(connection: ClientConnection): void {
     this.#connections.delete(connection);
     this.#watches.removeWatcher(connection);
+    while (this.#watches.sweep());
     this.accounts.keep();
   }
 

@@ -26,6 +26,8 @@ export class SessionTracker {
   readonly #tickMs: number;
   readonly #sessions = new Map<bigint, Session>();
   readonly #buckets = new Map<number, Set<bigint>>();
+  /** Goes through a bucket that is due. A new iterator would skip all that were deleted again. */
+  #overdue: Iterator<bigint, undefined> | undefined;
 
   /** @param tickMs granularity of expiry in milliseconds, above 0. */
   constructor(tickMs: number) {
@@ -86,6 +88,10 @@ export class SessionTracker {
     return this.#sessions.get(id)?.timeoutMs;
   }
 
+  *ownedElsewhere(here: SessionOwner): Generator<bigint> {
+    for (const [id, { owner = here }] of this.#sessions) if (owner !== here) yield id;
+  }
+
   owner(id: bigint): SessionOwner | undefined {
     return this.#sessions.get(id)?.owner;
   }
@@ -121,18 +127,16 @@ export class SessionTracker {
     return this.#sessions.get(id)?.closing === true;
   }
 
-  /** Returns at most `countMax` expired sessions, earliest first, and marks them as closing. */
-  expire(nowMs: number, countMax = Infinity): bigint[] {
-    const expired: bigint[] = [];
-    const due = Array.from(this.#buckets.keys()).filter((deadlineMs) => deadlineMs <= nowMs);
-    for (const deadlineMs of due.sort((left, right) => left - right)) {
-      for (const id of this.#buckets.get(deadlineMs) ?? []) {
-        if (expired.length >= countMax) break;
-        expired.push(id);
-      }
+  /** Returns the session that expired first, if there is one, and marks it as closing. */
+  takeExpired(nowMs: number): bigint | undefined {
+    let id = this.#overdue?.next().value;
+    if (id === undefined) {
+      const firstMs = this.nextExpiryMs() ?? Infinity;
+      this.#overdue = firstMs <= nowMs ? this.#buckets.get(firstMs)?.values() : undefined;
+      id = this.#overdue?.next().value;
     }
-    for (const id of expired) this.setClosing(id);
-    return expired;
+    if (id !== undefined) this.setClosing(id);
+    return id;
   }
 
   /** Returns the sessions that are not closing, grouped by deadline, earliest first. */

@@ -3,13 +3,18 @@ import { SessionTracker } from "../../src/tree/index.ts";
 import { ErrorCode } from "../../src/wire/index.ts";
 import { fc } from "../support/seeded-fast-check.ts";
 
+function expire(tracker: SessionTracker, nowMs: number): bigint[] {
+  const id = tracker.takeExpired(nowMs);
+  return id === undefined ? [] : [id, ...expire(tracker, nowMs)];
+}
+
 describe("SessionTracker", () => {
   test("rounds deadlines up to the next tick", () => {
     const tracker = new SessionTracker(1000);
     tracker.track(1n, 4000, 500);
     expect(tracker.nextExpiryMs()).toBe(5000);
-    expect(tracker.expire(4999)).toEqual([]);
-    expect(tracker.expire(5000)).toEqual([1n]);
+    expect(expire(tracker, 4999)).toEqual([]);
+    expect(expire(tracker, 5000)).toEqual([1n]);
     expect(tracker.nextExpiryMs()).toBeUndefined();
   });
 
@@ -22,10 +27,10 @@ describe("SessionTracker", () => {
   test("returns each expired session once, and marks it as closing until it is removed", () => {
     const tracker = new SessionTracker(10);
     tracker.track(1n, 100, 0);
-    expect(tracker.expire(1000)).toEqual([1n]);
+    expect(expire(tracker, 1000)).toEqual([1n]);
     expect(tracker.isClosing(1n)).toBe(true);
     expect(tracker.touch(1n, 1000)).toBe(false);
-    expect(tracker.expire(5000)).toEqual([]);
+    expect(expire(tracker, 5000)).toEqual([]);
     expect(tracker.has(1n)).toBe(true);
     tracker.remove(1n);
     expect(tracker.has(1n)).toBe(false);
@@ -36,7 +41,7 @@ describe("SessionTracker", () => {
     const tracker = new SessionTracker(10);
     tracker.track(1n, 100, 0);
     tracker.setClosing(1n);
-    expect(tracker.expire(1000)).toEqual([]);
+    expect(expire(tracker, 1000)).toEqual([]);
     expect(tracker.check(1n, 1)).toBe(ErrorCode.sessionExpired);
   });
 
@@ -44,8 +49,8 @@ describe("SessionTracker", () => {
     const tracker = new SessionTracker(10);
     tracker.track(1n, 100, 0);
     expect(tracker.touch(1n, 95)).toBe(true);
-    expect(tracker.expire(110)).toEqual([]);
-    expect(tracker.expire(200)).toEqual([1n]);
+    expect(expire(tracker, 110)).toEqual([]);
+    expect(expire(tracker, 200)).toEqual([1n]);
     tracker.track(2n, 100, 0);
     expect(tracker.touch(2n, 0, 500)).toBe(true);
     expect(tracker.timeoutOf(2n)).toBe(500);
@@ -80,7 +85,7 @@ describe("SessionTracker", () => {
         for (const { id, afterMs, timeoutMs } of touches) {
           nowMs += afterMs;
           const due = [...deadlines].filter(([, deadlineMs]) => deadlineMs <= nowMs);
-          expect(tracker.expire(nowMs).sort()).toEqual(due.map(([dueId]) => dueId).sort());
+          expect(expire(tracker, nowMs).sort()).toEqual(due.map(([dueId]) => dueId).sort());
           for (const [dueId] of due) {
             deadlines.delete(dueId);
             tracker.remove(dueId);

@@ -154,6 +154,7 @@ describe("WatchTable", () => {
     expect(table.has("/x", WatcherType.persistentRecursive, watcher)).toBe(true);
     expect(table.has("/x", WatcherType.any, watcher)).toBe(true);
     table.removeWatcher(watcher);
+    expect(table.sweep()).toBe(false);
     expect(table.watchCount).toBe(0);
   });
 
@@ -175,6 +176,7 @@ describe("WatchTable", () => {
           if (kind === "data" || kind === "child") model.add(`${kind} ${path} ${who}`);
           if (kind === "fire") table.trigger(EventType.nodeDataChanged, path, 1n);
           if (kind === "gone") table.removeWatcher(watcher);
+          table.sweep();
           for (const watch of model) {
             const [watchKind, watchPath, watchWho] = watch.split(" ");
             const isFired = kind === "fire" && watchKind === "data" && watchPath === path;

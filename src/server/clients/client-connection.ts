@@ -209,7 +209,7 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
       return;
     }
     this.#gate.traffic.event(this, path, this.#replies.notify(type, path, zxid));
-    this.markDirty();
+    this.#gate.hasOutput(this, true);
   }
 
   flush(): void {
@@ -240,6 +240,7 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
   admitFrame(buffer: Buffer, offset: number, end: number): boolean {
     // A frame without a whole header is refused when it is read.
     if (this.#stage !== "open" || end - offset < 8) return true;
+    if (this.#gate.bulk?.admit(this, buffer, offset, end) === false) return false;
     return this.meter.admit(buffer, offset, end);
   }
 

@@ -9,6 +9,7 @@ import type { Accounts } from "../accounts/index.ts";
 import type { AccessAudit } from "../audit/index.ts";
 import type { ClientAuthenticator } from "../auth/index.ts";
 import type { Feeds } from "../feeds/index.ts";
+import type { BulkRequests } from "./bulk-requests.ts";
 import type { WordOutcome } from "./framed-socket.ts";
 import type { RequestLimits } from "../limits/index.ts";
 import type { ServerMetrics } from "../metrics/index.ts";
@@ -42,6 +43,8 @@ export interface ConnectionGate<Connection> {
   readonly audit?: AccessAudit | undefined;
   /** Undefined on a server that has no history to send. */
   readonly feeds?: Pick<Feeds, "offer" | "adopt"> | undefined;
+  /** Undefined on a server whose sessions own nothing. */
+  readonly bulk?: Pick<BulkRequests, "admit">;
   nowMs(): number;
   /** Like `nowMs`, but cheaper: all inputs of a turn get one time, and so do all its replies. */
   turnMs(): number;
@@ -56,8 +59,8 @@ export interface ConnectionGate<Connection> {
   /** Handles the start of a stream: four letters in `word`, and the bytes after them in `rest`. */
   fourLetterWord(connection: Connection, word: string, rest: Buffer): WordOutcome;
   mayRead(acl: readonly Acl[], authInfo: readonly Id[]): boolean;
-  /** Notes that the connection has output to flush at the end of the turn. */
-  hasOutput(connection: Connection): void;
+  /** Notes output to flush at the end of the turn. An event alone may wait for a later turn. */
+  hasOutput(connection: Connection, isEvent?: boolean): void;
   /** Reports input that cannot be read; the connection is being closed. */
   refused(connection: Connection, error: WireError): void;
   /** Reports output that is too long for clients, or for the server. */

@@ -25,6 +25,9 @@ const STEP_MS = 20;
 /** Most nodes examined in one step: about a millisecond's work. */
 const EXAMINED_MAX = 2000;
 
+/** Most removals that are proposed and not applied. Clients' writes queue behind them. */
+const PENDING_MAX = 1000;
+
 export class NodeReaper {
   readonly #replica: Replica;
   readonly #options: NodeReaperOptions;
@@ -33,6 +36,8 @@ export class NodeReaper {
   #look: { readonly tree: DataTree; readonly paths: Iterator<string> } | undefined;
   /** Number of nodes that may be removed now; a fraction is carried over. */
   #allowance = 1;
+  /** The removals since all were last seen to be applied, and the zxid of the newest. */
+  #pending = { count: 0, zxid: 0n };
   #timer: NodeJS.Timeout | undefined;
 
   constructor(replica: Replica, options: NodeReaperOptions) {
@@ -53,6 +58,7 @@ export class NodeReaper {
     const isLeading = isServing && peer.leader !== undefined;
     if (!isLeading || (this.#look !== undefined && this.#look.tree !== tree)) {
       this.#look = undefined;
+      this.#pending.count = 0;
     } else {
       this.#look ??= { tree, paths: tree.reapablePaths.values() };
       if (this.#goOn(tree, this.#look.paths)) this.#look = undefined;
@@ -67,7 +73,9 @@ export class NodeReaper {
     const perStep = (perMinuteMax * STEP_MS) / 60_000;
     this.#allowance = Math.min(this.#allowance + perStep, Math.max(1, perStep));
     const nowMs = clock.wallMs();
+    if (tree.lastProcessedZxid >= this.#pending.zxid) this.#pending.count = 0;
     for (let examined = 0; examined < EXAMINED_MAX && this.#allowance >= 1; examined++) {
+      if (this.#pending.count >= PENDING_MAX) break;
       const next = paths.next();
       if (next.done === true) return true;
       const node = tree.getNode(next.value);
@@ -83,6 +91,7 @@ export class NodeReaper {
     const { peer } = this.#replica;
     const zxid = peer.leader?.nextZxid;
     if (zxid === undefined) return;
+    this.#pending = { count: this.#pending.count + 1, zxid };
     this.#writer.writeString(path);
     const request = { sessionId: 0n, cxid: 0, authInfo: [], body: this.#writer.takeCopy() };
     this.#replica.propose({ ...request, type: OpCode.deleteContainer, zxid, timeMs }, ErrorCode.ok);

@@ -14,11 +14,13 @@ import type { PeerEvent } from "../../zab/index.ts";
 import { Accounts } from "../accounts/index.ts";
 import type { AccessAudit, AuditTrail } from "../audit/index.ts";
 import { ClientAuthenticator, type Logins } from "../auth/index.ts";
+import { BulkRequests } from "../clients/bulk-requests.ts";
 import { ClientAdmission } from "../clients/client-admission.ts";
 import type { ClientConnection, ClientGate } from "../clients/client-connection.ts";
 import { ClientPause } from "../clients/client-pause.ts";
 import { warnOfBadFrame, warnOfLongOutput } from "../clients/client-warnings.ts";
 import type { ClientRequest, LongOutput } from "../clients/connection-gate.ts";
+import { DueOutput } from "../clients/due-output.ts";
 import type { WordOutcome } from "../clients/framed-socket.ts";
 import { GentleClose } from "../clients/gentle-close.ts";
 import { withoutCreate2 } from "../clients/multi-stats.ts";
@@ -31,6 +33,7 @@ import type { EventRing } from "../past/index.ts";
 import type { ReplicaListener } from "../replica/replica-options.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { AppliedTxn } from "../replica/replicated-tree.ts";
+import { closingCost } from "../sessions/closing-cost.ts";
 import type { LeaderSessions } from "../sessions/leader-sessions.ts";
 import type { SessionService } from "../sessions/session-service.ts";
 import { Traffic } from "../traffic/index.ts";
@@ -79,7 +82,8 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
   readonly closer = new GentleClose();
   readonly clientMemory: ClientMemory = new ClientMemory(this);
   readonly #readOnly: ReadOnlyMode;
-  #dirty: ClientConnection[] = [];
+  readonly #output = new DueOutput(() => this.#replica().schedule());
+  readonly bulk = new BulkRequests((id) => closingCost(id, this.#replica().tree, this.#watches));
   #watches = new WatchTable();
   /** The connection of the session whose transaction is being applied. */
   #asker: ClientConnection | undefined;
@@ -241,14 +245,14 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     warnOfLongOutput(complaints, connection, output, config.juteMaxBufferBytes);
   }
 
-  hasOutput(connection: ClientConnection): void {
-    this.#dirty.push(connection);
-    this.#replica().schedule();
+  hasOutput(connection: ClientConnection, isEvent = false): void {
+    this.#output.add(connection, isEvent);
   }
 
   closed(connection: ClientConnection): void {
     this.#connections.delete(connection);
     this.#watches.removeWatcher(connection);
+    this.#replica().schedule();
     this.sessions.disconnected(connection);
   }
 
@@ -298,21 +302,17 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
       this.#options.logger.warn("Serving reads without a quorum");
       this.sessions.begin(true);
     }
-    if (this.isReadOnly || this.#replica().isServing) this.sessions.keep();
+    if (this.isReadOnly || this.#replica().isServing) this.sessions.keep(this.bulk.closingCost);
     this.accounts.keep();
     renewKeeperOffer(this.#options.config, this.#replica(), this);
+    this.bulk.keep();
+    if (this.#watches.sweep()) this.#replica().schedule();
     if (!this.#hold.isKeeping) {
-      this.#flushDirty();
+      this.#output.flush();
       this.closer.keep();
     }
     this.leadership.keep(this.turnMs());
     this.feeds.flush(this.turnMs());
-  }
-
-  #flushDirty(): void {
-    const dirty = this.#dirty;
-    this.#dirty = [];
-    for (const connection of dirty) connection.flush();
   }
 
   treeReplaced(): void {
@@ -371,7 +371,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
    * After a hand-over: keeps the clients without pending requests, which wait for the next leader.
    */
   #keepClients(): void {
-    this.#flushDirty();
+    this.#output.flush(Infinity);
     this.#hold.keep(this.nowMs(), this.#replica().peer.currentEpoch);
     for (const connection of this.#connections) {
       if (!connection.isOpen || connection.pendingCount > 0) this.closer.closeNow(connection);

@@ -11,6 +11,7 @@ import {
   JuteWriter,
   OpCode,
   PacketType,
+  RUN_BYTES_MAX,
   WireError,
   formatHex,
   forwardedRequests,
@@ -162,7 +163,9 @@ export class RequestRouter {
     } else if (event.kind === "session-moved") {
       if (!this.relay.movedAway(event.sessionId)) sessions.movedAway(event.sessionId);
     } else if (event.kind === "ping") {
-      const data = clientMemory.addTo(sessions.report());
+      // Leaders of both kinds read packets of a little more than twice the longest request.
+      const bytesMax = Math.max(RUN_BYTES_MAX, 2 * this.#options.replica.requestBytesMax);
+      const data = clientMemory.addTo(sessions.report(bytesMax));
       this.sendToLeader({ type: PacketType.ping, zxid: event.zxid, data });
     } else if (event.kind === "client-holder-synced") this.#tellWhatLeft(event);
     else if (event.kind === "role" && !event.serving) {

@@ -4,19 +4,22 @@
  */
 import { SessionTracker, type SessionOwner } from "../../tree/index.ts";
 import { ErrorCode, JuteReader, OpCode } from "../../wire/index.ts";
+import { CLOSING_COST_MAX } from "./closing-cost.ts";
 import type { SessionClock } from "./session-clock.ts";
 
-/**
- * The most expired sessions whose end is proposed and not applied. Clients' writes queue behind.
- */
-const EXPIRING_MAX = 500;
+/** The most sessions that a new leader takes over in one turn. */
+const TAKEN_PER_TURN_MAX = 5000;
 
 export class LeaderSessions {
   /** Start of this server's leadership, in monotonic ms. */
   readonly startedAtMs: number;
   readonly #tracker: SessionTracker;
   readonly #clock: SessionClock;
-  readonly #expiring = new Set<bigint>();
+  /** The costs of the expired sessions whose end is proposed and not applied. */
+  readonly #expiring = new Map<bigint, number>();
+  #expiringCost = 0;
+  /** Set until all sessions from before this leadership are tracked. */
+  #former: { all: ReadonlyMap<bigint, number>; left: Iterator<bigint, undefined> } | undefined;
   #hasOverdue = false;
 
   constructor(tickTimeMs: number, clock: SessionClock) {
@@ -25,13 +28,14 @@ export class LeaderSessions {
     this.startedAtMs = clock.monotonicMs();
   }
 
-  /** Gives each session a full timeout from now on. */
+  /** Gives each session a full timeout, in steps or when needed. The map must stay current. */
   trackAll(sessions: ReadonlyMap<bigint, number>): void {
-    for (const [id, timeoutMs] of sessions) this.#tracker.track(id, timeoutMs, this.#clock.nowMs());
+    this.#former = { all: sessions, left: sessions.keys() };
+    this.#takeOver(TAKEN_PER_TURN_MAX);
   }
 
   touch(id: bigint): void {
-    this.#tracker.touch(id, this.#clock.nowMs());
+    this.#with(id).touch(id, this.#clock.nowMs());
   }
 
   /** Handles a learner's report: session id and timeout, repeated. */
@@ -39,7 +43,7 @@ export class LeaderSessions {
     const reader = new JuteReader(report);
     while (reader.remaining >= 12) {
       const id = reader.readLong();
-      this.#tracker.touch(id, this.#clock.nowMs(), reader.readInt());
+      this.#with(id).touch(id, this.#clock.nowMs(), reader.readInt());
     }
   }
 
@@ -49,17 +53,14 @@ export class LeaderSessions {
   }
 
   /** Yields the sessions that are known to be served by others than `owner`. */
-  *ownedElsewhere(owner: SessionOwner): Generator<bigint> {
-    for (const id of this.#tracker.ids()) {
-      const other = this.#tracker.owner(id);
-      if (other !== undefined && other !== owner) yield id;
-    }
+  ownedElsewhere(owner: SessionOwner): Iterable<bigint> {
+    return this.#tracker.ownedElsewhere(owner);
   }
 
   /** Moves a session to `owner`; returns false when there is no such session. */
   reopen(id: bigint, timeoutMs: number, owner: SessionOwner): boolean {
     return (
-      this.#tracker.touch(id, this.#clock.nowMs(), timeoutMs) && this.#tracker.setOwner(id, owner)
+      this.#with(id).touch(id, this.#clock.nowMs(), timeoutMs) && this.#tracker.setOwner(id, owner)
     );
   }
 
@@ -71,38 +72,65 @@ export class LeaderSessions {
       return ErrorCode.ok;
     }
     if (type === OpCode.closeSession) {
-      this.#tracker.setClosing(id);
+      this.#with(id).setClosing(id);
       return ErrorCode.ok;
     }
-    return this.#tracker.check(id, owner);
+    return this.#with(id).check(id, owner);
   }
 
   has(id: bigint): boolean {
-    return this.#tracker.has(id);
+    return this.#with(id).has(id);
   }
 
   remove(id: bigint): void {
     this.#tracker.remove(id);
+    this.#expiringCost -= this.#expiring.get(id) ?? 0;
     this.#expiring.delete(id);
   }
 
-  /** Whether the last `expire` may have left sessions whose time is up. */
+  /** Whether the last `expire` may have left work. */
   get hasOverdue(): boolean {
-    return this.#hasOverdue;
+    return this.#hasOverdue || this.#former !== undefined;
   }
 
   /** Returns some of the sessions whose time is up; each is returned once. */
-  expire(countMax: number): bigint[] {
-    const room = Math.min(countMax, EXPIRING_MAX - this.#expiring.size);
-    const expired = room > 0 ? this.#tracker.expire(this.#clock.nowMs(), room) : [];
-    for (const id of expired) this.#expiring.add(id);
-    this.#hasOverdue = expired.length >= room;
+  expire(costOf: (id: bigint) => number): bigint[] {
+    this.#takeOver(TAKEN_PER_TURN_MAX);
+    const expired: bigint[] = [];
+    const nowMs = this.#clock.nowMs();
+    while (this.#expiringCost < CLOSING_COST_MAX) {
+      const id = this.#tracker.takeExpired(nowMs);
+      if (id === undefined) break;
+      const cost = costOf(id);
+      this.#expiring.set(id, cost);
+      this.#expiringCost += cost;
+      expired.push(id);
+    }
+    this.#hasOverdue = this.#expiringCost >= CLOSING_COST_MAX;
     return expired;
   }
 
   /** Returns the sessions by the time that they have left, in ms; the shortest time comes first. */
   timesLeft(): readonly (readonly [leftMs: number, ids: Iterable<bigint>])[] {
+    this.#takeOver(Infinity);
     const nowMs = this.#clock.nowMs();
     return this.#tracker.deadlines().map(([deadlineMs, ids]) => [deadlineMs - nowMs, ids]);
+  }
+
+  #takeOver(countMax: number): void {
+    for (let count = 0; count < countMax && this.#former !== undefined; count++) {
+      const id = this.#former.left.next().value;
+      if (id === undefined) this.#former = undefined;
+      else this.#with(id);
+    }
+  }
+
+  /** Returns the tracker, after it has taken over session `id`. */
+  #with(id: bigint): SessionTracker {
+    const timeoutMs = this.#former?.all.get(id);
+    if (timeoutMs !== undefined && !this.#tracker.has(id)) {
+      this.#tracker.track(id, timeoutMs, this.#clock.nowMs());
+    }
+    return this.#tracker;
   }
 }

@@ -55,10 +55,10 @@ export class LocalSessions {
     this.#tracker = new SessionTracker(this.#tickTimeMs);
   }
 
-  /** Ends at most `countMax` sessions whose time is up, and returns their ids. */
-  expire(countMax: number): bigint[] {
-    const expired = this.#tracker.expire(this.#clock.nowMs(), countMax);
-    for (const id of expired) this.#tracker.remove(id);
-    return expired;
+  /** Ends a session whose time is up, if there is one, and returns its id. */
+  takeExpired(): bigint | undefined {
+    const id = this.#tracker.takeExpired(this.#clock.nowMs());
+    if (id !== undefined) this.#tracker.remove(id);
+    return id;
   }
 }

@@ -62,7 +62,7 @@ export interface SessionServiceOptions {
 /** Owner of sessions whose clients are connected to this server. */
 export const HERE = 0;
 
-/** The most sessions that one turn ends. After an election, all dead ones expire in one tick. */
+/** The most local sessions that one turn ends. After an election, dead ones expire together. */
 const EXPIRED_PER_TURN_MAX = 250;
 
 const noBody = Buffer.alloc(0);
@@ -81,6 +81,7 @@ export class SessionService {
   readonly #revalidating = new Map<bigint, ClientConnection>();
   readonly #touches = new SessionTouches();
   #isReadOnly = false;
+  #hasLocalOverdue = false;
   /** Set while this server leads and serves. */
   #leading: LeaderSessions | undefined;
 
@@ -244,24 +245,28 @@ export class SessionService {
   }
 
   /** On a learner: returns the report for the leader's PING, which has sessions and timeouts. */
-  report(): Buffer {
-    return this.#touches.takeReport();
+  report(bytesMax: number): Buffer {
+    return this.#touches.takeReport(bytesMax);
   }
 
   /** Ends the sessions whose time is up. Call at each turn in which clients are served. */
-  keep(): void {
-    if (!this.#clock.isDue() && this.#leading?.hasOverdue !== true) return;
+  keep(closingCost: (sessionId: bigint) => number): void {
+    if (!this.#clock.isDue() && !this.#hasLocalOverdue && this.#leading?.hasOverdue !== true)
+      return;
     for (const { sessionId, timeoutMs } of this.#touches.takeLocal()) {
       this.#local.touch(sessionId, timeoutMs);
     }
-    for (const sessionId of this.#local.expire(EXPIRED_PER_TURN_MAX)) {
+    for (let count = 0; count < EXPIRED_PER_TURN_MAX; count++) {
+      const sessionId = this.#local.takeExpired();
+      this.#hasLocalOverdue = sessionId !== undefined;
+      if (sessionId === undefined) break;
       this.#options.logger.info("Local session expired", { session: formatHex(sessionId) });
       this.#serving.get(sessionId)?.destroy();
     }
     const leading = this.#leading;
     if (leading === undefined) return;
     for (const { sessionId } of this.#touches.takeGlobal()) leading.touch(sessionId);
-    for (const sessionId of leading.expire(EXPIRED_PER_TURN_MAX)) {
+    for (const sessionId of leading.expire(closingCost)) {
       this.#options.metrics.sessionsExpired += 1;
       this.#options.logger.info("Session expired", { session: formatHex(sessionId) });
       this.#host.submitSession(sessionId, OpCode.closeSession, noBody);

@@ -5,10 +5,14 @@
 import { JuteWriter, JuteReader } from "../../wire/index.ts";
 import type { ClientConnection } from "../clients/client-connection.ts";
 
+/** Bytes of a session id and a timeout. */
+const ENTRY_BYTES = 12;
+
 export class SessionTouches {
   #global: ClientConnection[] = [];
   #local: ClientConnection[] = [];
-  readonly #relayed = new RelayedTouches();
+  /** Sessions that wait for the next report, each with its latest timeout. */
+  readonly #unreported = new Map<bigint, number>();
 
   add(connection: ClientConnection): void {
     if (connection.isTouched) return;
@@ -18,7 +22,9 @@ export class SessionTouches {
 
   /** Adds the report of a server behind this one. */
   relay(report: Buffer): void {
-    this.#relayed.add(report);
+    const reader = new JuteReader(report);
+    while (reader.remaining >= ENTRY_BYTES)
+      this.#unreported.set(reader.readLong(), reader.readInt());
   }
 
   /** Returns the connections of global sessions, and starts again with none. */
@@ -31,27 +37,33 @@ export class SessionTouches {
     return take(this.#local);
   }
 
-  /** Returns the report for the leader, which has the global sessions and their timeouts. */
-  takeReport(): Buffer {
-    const data = new JuteWriter(12 * this.#global.length + 16);
-    for (const connection of this.takeGlobal()) {
-      data.writeLong(connection.sessionId);
-      data.writeInt(connection.timeoutMs);
+  /**
+   * Returns the report for the leader, which has the global sessions and their timeouts. Those that
+   * do not fit into `bytesMax` come first in the next one.
+   */
+  takeReport(bytesMax: number): Buffer {
+    for (const { sessionId, timeoutMs } of this.takeGlobal())
+      this.#unreported.set(sessionId, timeoutMs);
+    const data = new JuteWriter(ENTRY_BYTES * this.#unreported.size + 16);
+    for (const [sessionId, timeoutMs] of this.#unreported) {
+      if (data.length + ENTRY_BYTES > bytesMax) break;
+      this.#unreported.delete(sessionId);
+      data.writeLong(sessionId);
+      data.writeInt(timeoutMs);
     }
-    this.#relayed.write(data);
     return data.take();
   }
 
   /** Drops what other servers have reported. */
   clearRelayed(): void {
-    this.#relayed.clear();
+    this.#unreported.clear();
   }
 
   /** Drops everything, after all clients were disconnected. */
   clear(): void {
     this.#global = [];
     this.#local = [];
-    this.#relayed.clear();
+    this.#unreported.clear();
   }
 }
 
@@ -59,35 +71,4 @@ function take(list: ClientConnection[]): readonly ClientConnection[] {
   const touched = list.splice(0);
   for (const connection of touched) connection.isTouched = false;
   return touched;
-}
-
-/** Bytes of a session id and a timeout. */
-const ENTRY_BYTES = 12;
-
-/**
- * Signs of life of sessions at observers that learn from this server, kept until the leader asks
- * for them. Each session is kept once, with its latest timeout.
- */
-class RelayedTouches {
-  readonly #timeoutsMs = new Map<bigint, number>();
-
-  /** Adds an observer's report: session id and timeout, repeated. */
-  add(report: Buffer): void {
-    const reader = new JuteReader(report);
-    while (reader.remaining >= ENTRY_BYTES)
-      this.#timeoutsMs.set(reader.readLong(), reader.readInt());
-  }
-
-  /** Appends the sessions to a report, and clears them. */
-  write(report: JuteWriter): void {
-    for (const [sessionId, timeoutMs] of this.#timeoutsMs) {
-      report.writeLong(sessionId);
-      report.writeInt(timeoutMs);
-    }
-    this.clear();
-  }
-
-  clear(): void {
-    this.#timeoutsMs.clear();
-  }
 }

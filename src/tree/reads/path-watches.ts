@@ -96,9 +96,13 @@ export class PathWatches<Watcher extends Counted> {
     return true;
   }
 
-  removeWatcher(watcher: Watcher): void {
-    for (const path of this.pathsOf(watcher)) this.remove(path, watcher);
-    this.#byWatcher.delete(watcher);
+  /** Removes at most `countMax` watches, and returns their number. If it is less, none are left. */
+  removeWatcher(watcher: Watcher, countMax = Infinity): number {
+    const list = this.#byWatcher.get(watcher);
+    let count = 0;
+    for (; list?.first && count < countMax; count++) this.remove(list.first.path, watcher);
+    if (count < countMax) this.#byWatcher.delete(watcher);
+    return count;
   }
 
   /** Removes and returns all watches on `path`. */

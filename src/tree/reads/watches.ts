@@ -6,6 +6,7 @@
  * A one-shot watch is removed before its event is delivered. A watcher gets one event for a change,
  * even if several of its watches match.
  */
+import { Fifo } from "../../base/index.ts";
 import { EventType, parentPath, type Acl } from "../../wire/index.ts";
 import { PathWatches, watchOf, watchersOf, type Watches } from "./path-watches.ts";
 
@@ -41,6 +42,9 @@ export const WatcherType = {
 /** Modes of the `addWatch` request. */
 export const WatchMode = { persistent: 0, persistentRecursive: 1 } as const;
 
+/** One `sweep` removes so many watches, or a hundredth of all, which keeps up with any load. */
+const SWEPT_WATCHES = 10_000;
+
 /** Returns a copy, which stays as it is while the watchers are told. */
 function distinctWatchers(found: readonly Watches<Watcher>[]): Iterable<Watcher> {
   if (found.length <= 1) return Array.from(watchersOf(found[0]));
@@ -57,6 +61,7 @@ export class WatchTable {
   readonly #recursive = new PathWatches<Watcher>();
   /** The lengths that their paths have or had, so that a deep path is not hashed at each level. */
   readonly #recursiveLengths = new Set<number>();
+  readonly #gone = new Fifo<Watcher>();
 
   get watchCount(): number {
     return this.#all().reduce((sum, table) => sum + table.count, 0);
@@ -151,9 +156,29 @@ export class WatchTable {
     return isRemoved;
   }
 
-  /** Removes all watches of a watcher, for example when its connection is closed. */
+  /** Leaves the watches of a watcher to `sweep`. The watcher must ignore events until then. */
   removeWatcher(watcher: Watcher): void {
-    for (const table of this.#all()) table.removeWatcher(watcher);
+    this.#gone.push(watcher);
+  }
+
+  /** Removes some watches of removed watchers. Returns true if more may be left. */
+  sweep(): boolean {
+    if (this.#gone.length === 0) return false;
+    let left = Math.max(SWEPT_WATCHES, Math.ceil(this.watchCount / 100));
+    for (let watcher = this.#gone.peek(); watcher !== undefined; watcher = this.#gone.peek()) {
+      for (const table of this.#all()) left -= table.removeWatcher(watcher, left);
+      if (left === 0) return true;
+      this.#gone.shift();
+    }
+    return false;
+  }
+
+  /** Counts the watches that deleting `path` would fire, except its parent's one-shot ones. */
+  countAtDeletion(path: string): number {
+    const matching = [this.#data, this.#children, this.#persistent].map((table) => table.get(path));
+    matching.push(this.#persistent.get(parentPath(path)));
+    if (this.#recursive.count > 0) this.#addRecursiveAt(path, matching);
+    return matching.reduce((sum, one) => sum + (one instanceof Map ? one.size : one ? 1 : 0), 0);
   }
 
   /** False if there is no watch that a change of this type could fire. */

@@ -233,10 +233,15 @@ export class ScriptedClient {
 
   /** Lets the requests that `send` makes arrive in one turn. */
   together(send: () => void): void {
+    this.beforeTurn(send);
+    this.#server.processor.flush();
+  }
+
+  /** Like `together`, but the turn does not end. */
+  beforeTurn(send: () => void): void {
     this.#isInTurn = true;
     send();
     this.#isInTurn = false;
-    this.#server.processor.flush();
   }
 
   stopReading(): void {

@@ -70,7 +70,7 @@ export const sessionMutations: readonly Mutation[] = [
     edits: [
       {
         file: leaderSessions,
-        find: "      this.#tracker.touch(id, this.#clock.nowMs(), reader.readInt());\n",
+        find: "      this.#with(id).touch(id, this.#clock.nowMs(), reader.readInt());\n",
         replace: "      void [id, reader.readInt()];\n",
       },
     ],

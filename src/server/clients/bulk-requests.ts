@@ -1,0 +1,77 @@
+/**
+ * Lets costly requests start a few at a time. After an election all clients restore their watches,
+ * and at a shutdown all close their sessions. The others wait, with their clients' later requests.
+ */
+import { OpCode } from "../../wire/index.ts";
+import { CLOSING_COST_MAX } from "../sessions/closing-cost.ts";
+import type { ClientConnection } from "./client-connection.ts";
+
+/** The bytes of setWatches requests after which the others wait for the next turn. */
+const RESTORED_BYTES_MAX = 128 * 1024;
+/** Requests below this part of their limit never wait. */
+const FREE_PART = 1 / 200;
+
+export class BulkRequests {
+  readonly closingCost: (sessionId: bigint) => number;
+  readonly #closes = new Line(CLOSING_COST_MAX, ({ isOpen }) => isOpen);
+  readonly #restores = new Line(RESTORED_BYTES_MAX, () => false);
+
+  constructor(closingCost: (sessionId: bigint) => number) {
+    this.closingCost = closingCost;
+  }
+
+  /** Counts a request's frame, or returns false: then it must be offered again at `endDelay`. */
+  admit(connection: ClientConnection, buffer: Buffer, offset: number, end: number): boolean {
+    const type = buffer.readInt32BE(offset + 4);
+    if (type === OpCode.closeSession) {
+      return this.#closes.admit(connection, this.closingCost(connection.sessionId));
+    }
+    const isRestore = type === OpCode.setWatches || type === OpCode.setWatches2;
+    return !isRestore || this.#restores.admit(connection, end - offset);
+  }
+
+  /** Starts the requests that have room now. Call at each turn. */
+  keep(): void {
+    this.#closes.keep();
+    this.#restores.keep();
+  }
+}
+
+class Line {
+  readonly #costMax: number;
+  readonly #isUnderWay: (connection: ClientConnection) => boolean;
+  readonly #waiting = new Set<ClientConnection>();
+  readonly #started = new Map<ClientConnection, number>();
+  #cost = 0;
+
+  /** @param isUnderWay whether a connection's request still counts after its turn. */
+  constructor(costMax: number, isUnderWay: (connection: ClientConnection) => boolean) {
+    this.#costMax = costMax;
+    this.#isUnderWay = isUnderWay;
+  }
+
+  admit(connection: ClientConnection, cost: number): boolean {
+    if (cost <= this.#costMax * FREE_PART) return true;
+    if (this.#cost >= this.#costMax) {
+      this.#waiting.add(connection);
+      return false;
+    }
+    this.#started.set(connection, (this.#started.get(connection) ?? 0) + cost);
+    this.#cost += cost;
+    return true;
+  }
+
+  keep(): void {
+    if (this.#cost === 0) return;
+    for (const [connection, cost] of this.#started) {
+      if (this.#isUnderWay(connection)) continue;
+      this.#started.delete(connection);
+      this.#cost -= cost;
+    }
+    for (const connection of this.#waiting) {
+      if (this.#cost >= this.#costMax) return;
+      this.#waiting.delete(connection);
+      connection.endDelay();
+    }
+  }
+}
