@@ -41,6 +41,7 @@ export const BENCHMARKS: ReadonlyMap<string, Benchmark> = new Map(
     restart: { file: "restart.ts", measures: "a start with a large tree" },
     sites: { file: "sites.ts", measures: "the cost of distance between data centres" },
     sizes: { file: "sizes.ts", measures: "the memory of nodes, watches and sessions" },
+    stampedes: { file: "stampedes/main.ts", measures: "work that comes all at once" },
     testing: { file: "testing.ts", measures: "the time of startEnsemble", needsBuild: true },
     tls: { file: "tls.ts", measures: "the CPU of a request with and without TLS" },
   }),

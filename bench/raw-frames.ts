@@ -17,6 +17,7 @@ const OpCode = {
   getChildren2: 12,
   multi: 14,
   auth: 100,
+  setWatches: 101,
   addWatch: 106,
   closeSession: -11,
 } as const;
@@ -70,6 +71,13 @@ export function encodeGetChildren2(xid: number, path: string): Buffer {
 /** Encodes addWatch for a persistent watch on one node. */
 export function encodeAddWatch(xid: number, path: string): Buffer {
   return encodeRequest(xid, OpCode.addWatch, [encodeString(path), encodeInt32(0)]);
+}
+
+/** Encodes setWatches for nodes that do not exist. */
+export function encodeSetWatches(xid: number, paths: readonly string[]): Buffer {
+  const [zxid, none] = [Buffer.alloc(8), encodeInt32(0)];
+  const existWatches = Buffer.concat([encodeInt32(paths.length), ...paths.map(encodeString)]);
+  return encodeRequest(xid, OpCode.setWatches, [zxid, none, existWatches, none]);
 }
 
 /** Encodes delete for any version. */

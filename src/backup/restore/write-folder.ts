@@ -25,7 +25,7 @@ export interface WriteOptions {
   readonly logger: Logger;
   readonly keys?: DiskKeys;
   readonly signal?: AbortSignal;
-  readonly start: BranchStart;
+  readonly start: Pick<BranchStart, "currentEpoch" | "acceptedEpoch" | "volume">;
   /** The membership that the server keeps. @default none */
   readonly activeConfig?: string | null;
 }
