@@ -84,6 +84,20 @@ const SYNTAX_EVERYWHERE = [
   },
 ];
 
+/** The code that handles sessions, nodes and watches, of which there may be millions. */
+const LONG_LISTS = [
+  "src/{wire,tree,zab,client,recipes}/**/*.ts",
+  "src/server/{clients,peers,replica,requests,sessions}/**/*.ts",
+];
+
+const noSpreadList = {
+  create: (context) => ({
+    "CallExpression[callee.property.name=/^(push|unshift|splice)$/] > SpreadElement": (node) => {
+      context.report({ node, message: "A call takes only about 100,000 arguments: use a loop." });
+    },
+  }),
+};
+
 const SYNTAX_PURE = [
   { selector: ":function[async=true]", message: `An async function ${PURE}.` },
   { selector: "AwaitExpression", message: `'await' ${PURE}.` },
@@ -117,7 +131,9 @@ export default defineConfig(
   tseslint.configs.strictTypeChecked,
   {
     languageOptions: { parserOptions: { projectService: true } },
-    plugins: { house: { rules: { "retired-words": retiredWords } } },
+    plugins: {
+      house: { rules: { "retired-words": retiredWords, "no-spread-list": noSpreadList } },
+    },
     linterOptions: { reportUnusedDisableDirectives: "error" },
     rules: {
       // House rules.
@@ -203,6 +219,7 @@ export default defineConfig(
       ],
     },
   },
+  { files: LONG_LISTS, rules: { "house/no-spread-list": "error" } },
   {
     files: PURE_RING,
     rules: {

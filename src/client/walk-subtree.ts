@@ -26,13 +26,15 @@ export async function* walkSubtree<Node>(
     const batch: Node[] = [];
     for (; batch.length < batchMax && done < Math.min(known, nodesMax); done++) {
       const siblings = lists[head]!;
-      batch.push(...siblings.splice(-1));
+      batch.push(siblings[siblings.length - 1]!);
+      siblings.pop();
       if (siblings.length === 0) head++;
       else if (order === "roundRobin") lists.push(lists[head++]!);
     }
     const children = await Promise.all(batch.map((node) => visit(node)));
     const added = children.filter(({ length }) => length > 0).map((list) => list.toReversed());
-    lists.splice(order === "depthFirst" ? head : lists.length, 0, ...added);
+    const later = order === "depthFirst" ? lists.splice(head) : [];
+    for (const list of added.concat(later)) lists.push(list);
     const found = children.flatMap((list) => list);
     known += found.length;
     yield { found, done, known };

@@ -80,7 +80,7 @@ export class ReadBacklog {
 
   #settle(): void {
     if (this.#settling.length === 0) return;
-    const oldest = Math.min(...this.#unfinished.keys());
+    const oldest = Array.from(this.#unfinished.keys()).reduce((a, b) => Math.min(a, b), Infinity);
     this.#settling = this.#settling.filter(({ batch, resolve }) => {
       if (batch >= oldest) return true;
       resolve();

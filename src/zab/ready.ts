@@ -297,7 +297,8 @@ export class Outbox {
   dropSnapshots(): void {
     const { sends } = this.#ready;
     const kept = sends.filter(({ packet }) => packet.type !== PacketType.snap);
-    if (kept.length < sends.length) sends.splice(0, sends.length, ...kept);
+    sends.length = 0;
+    for (const send of kept) sends.push(send);
   }
 
   take(): Ready {

@@ -88,7 +88,7 @@ class Harness {
     for (;;) {
       const { bytes, drop, effects } = this.session.ready();
       if (bytes !== null && this.isOpen) sent.push(bytes);
-      this.effects.push(...effects);
+      for (const effect of effects) this.effects.push(effect);
       if (drop === null || !this.isOpen) return Buffer.concat(sent);
       this.isOpen = false;
       this.session.closed(drop);
@@ -196,6 +196,18 @@ describe("opening a session", () => {
     expect(harness.events()).toEqual([{ type: "watchLost", path: "/watched" }]);
     expect(harness.session.hasEnded).toBe(true);
     expect(harness.isOpen).toBe(false);
+  });
+
+  test("a session with more watches than a call takes arguments loses them all", () => {
+    const harness = new Harness();
+    harness.open();
+    for (let index = 0; index < 150_000; index++) {
+      const watch = { kind: "data", path: `/${index}`, watcher: ignore } as const;
+      harness.session.watches.table.register({ op: OpCode.getData, watch }, ErrorCode.ok);
+    }
+    harness.lose();
+    harness.connect(expired());
+    expect(harness.events().length).toBe(150_000);
   });
 
   test("the session drops a server that does not answer in time", () => {

@@ -112,7 +112,7 @@ async function readFrame(
     notes: names.map(parseSeenName).filter((note) => note !== null),
     damage,
     logFrom: names.map(parsePrunedName).findLast((zxid) => zxid !== null) ?? 0n,
-    verifiedMs: verified.length === 0 ? null : Math.max(...verified),
+    verifiedMs: verified.length === 0 ? null : verified.reduce((a, b) => Math.max(a, b)),
     isPart: false,
   };
 }

@@ -39,6 +39,6 @@ export async function summariseHistories(
 function findSpans(archive: Archive): HistorySummary["spans"] {
   return findRanges(archive).map(({ from, to }) => {
     const quiet = archive.notes.filter(({ zxid }) => zxid === to.zxid);
-    return [from.timeMs, Math.max(to.timeMs, ...quiet.map(({ untilMs }) => untilMs))];
+    return [from.timeMs, quiet.reduce((ms, { untilMs }) => Math.max(ms, untilMs), to.timeMs)];
   });
 }

@@ -71,7 +71,7 @@ function describeNearest(archive: Archive, before?: Moment, after?: Moment): str
     const lost = `the history went on to ${formatHex(end)} at least`;
     return `The archive leads only to ${spellMoment(before)}, but ${lost}. ${choice}`;
   }
-  const quietMs = Math.max(before.timeMs, ...archive.notes.map(({ untilMs }) => untilMs));
+  const quietMs = archive.notes.reduce((ms, { untilMs }) => Math.max(ms, untilMs), before.timeMs);
   const unknown = `it cannot tell what happened after ${new Date(quietMs).toISOString()}`;
   return `The archive ends at ${spellMoment(before)}, and ${unknown}. ${choice}`;
 }

@@ -104,7 +104,7 @@ async function planSafely(
     if (plan === null || plan.names.length === 0) return plan;
     const damage = (await checkBase(store, plan.needed)).filter(({ error }) => !isLocked(error));
     if (damage.length === 0) return plan;
-    warnings.push(...damage.map(({ error }) => `${error.message}. So the base before it stays`));
+    for (const { error } of damage) warnings.push(`${error.message}. So the base before it stays`);
     archive = withDamage(archive, damage);
   }
 }

@@ -57,7 +57,7 @@ export async function runVerify(
         const range = { ensemble, from: momentOf(from), to: momentOf(to), state: "good" };
         output.result(range, (_, paint) => [`${describeRange(range)}: ${paint("good", "good")}`]);
       });
-      problems.push(...found);
+      for (const problem of found) problems.push(problem);
       const unfinished = (await listUnfinished(store, ensemble)).map(({ manifest }) => manifest);
       for (const name of new Set(unfinished)) {
         output.remark(`warning: '${name}' is missing: that base is unfinished, or has lost it`);

@@ -315,7 +315,7 @@ export class Session {
     this.refusals.replied(header);
     switch (header.xid) {
       case Xid.notification:
-        this.#effects.push(...this.watches.notified(this.#reader));
+        for (const effect of this.watches.notified(this.#reader)) this.#effects.push(effect);
         return;
       case Xid.auth:
         this.#onAuthReply(header.err);
@@ -328,7 +328,7 @@ export class Session {
           this.#disconnect(`the server refused to restore watches: error ${header.err}`);
           return;
         }
-        this.#effects.push(...this.watches.restored());
+        for (const effect of this.watches.restored()) this.#effects.push(effect);
         break;
       default:
         this.#onRequestReply(header, nowMs);
@@ -419,7 +419,7 @@ export class Session {
     this.lease.ended();
     this.#effects = this.#effects.concat(failAll(this.#queue, why));
     for (const entry of this.credentials.takeAll()) this.#effects.push(authFailure(entry, why));
-    this.#effects.push(...this.watches.lose());
+    for (const effect of this.watches.lose()) this.#effects.push(effect);
     this.#disconnect(`the session is ${state}`);
   }
 

@@ -205,8 +205,9 @@ function each(watchers: Watchers | undefined): Iterable<Watcher> {
   return typeof watchers === "function" ? [watchers] : (watchers ?? []);
 }
 
-function pathAndParents(path: string): string[] {
-  return path === "/" ? [path] : [path, ...pathAndParents(parentPath(path))];
+function* pathAndParents(path: string): Generator<string> {
+  for (let at = path; at !== "/"; at = parentPath(at)) yield at;
+  yield "/";
 }
 
 /** The kinds of watches that each event ends; `watchLost` ends all of them. */

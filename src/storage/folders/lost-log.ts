@@ -40,8 +40,8 @@ async function findDeletedLog(options: Folders): Promise<string | null> {
   const note = notePattern.exec((await snapshots.readText(NEWEST_LOG_NAME, NOTE_BYTES_MAX)) ?? "");
   if (note === null) return null;
   const [first, last] = [BigInt(note[1]!), BigInt(note[2]!)];
-  const names = await snapshots.names();
-  if (await logs.files.exists(logs.path)) names.push(...(await logs.names()));
+  let names = await snapshots.names();
+  if (await logs.files.exists(logs.path)) names = names.concat(await logs.names());
   const isThere =
     parseLogNames(names).some(({ zxid }) => zxid >= first) ||
     parseSnapshotNames(names).some(({ zxid }) => zxid >= last);

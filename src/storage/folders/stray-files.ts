@@ -53,9 +53,9 @@ export class StrayFiles {
 
   /** Searches the given `version-2` folders, their parent folders, and the folders inside them. */
   static async find(versioned: readonly Folder[]): Promise<StrayFiles> {
-    const strays: StrayFile[] = [];
+    let strays: StrayFile[] = [];
     const folders = new Map(versioned.map((folder) => [folder.path, folder]));
-    for (const folder of folders.values()) strays.push(...(await findIn(folder)));
+    for (const folder of folders.values()) strays = strays.concat(await findIn(folder));
     return new StrayFiles(strays);
   }
 

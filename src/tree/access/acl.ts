@@ -107,7 +107,7 @@ export function fixAcl(
     if (id.scheme === "auth") {
       own ??= ownIds(authInfo, schemes);
       if (own.length === 0 || fixed.length > EXPANDED_ENTRIES_MAX) return null;
-      fixed.push(...own.map((ownId) => ({ perms, id: ownId })));
+      for (const ownId of own) fixed.push({ perms, id: ownId });
     } else if (isAcceptable(id, schemes)) fixed.push(entry);
     else return null;
   }
