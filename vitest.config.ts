@@ -29,6 +29,7 @@ const PROOF = [
   "test/sim/power-cuts/power-cuts.test.ts",
   "test/integration/faults.test.ts",
   "test/integration/memory-cgroups.test.ts",
+  "test/integration/year.test.ts",
 ];
 
 /** These look for work that grows faster than its input, and test the benchmark. */

@@ -68,8 +68,10 @@ slice sim-rare-faults "${vitest[@]}" test/sim/servers/rare-faults.test.ts
 slice sim-defects "${vitest[@]}" test/sim/servers/mutations.test.ts
 slice power-cuts "${vitest[@]}" test/sim/power-cuts/*.test.ts
 slice faults "${vitest[@]}" test/integration/{faults,memory-cgroups}.test.ts
+slice year-leak "${vitest[@]}" test/integration/year.test.ts
 
 # Fresh seeds
+slice year npm run year -- --seed SEED
 slice fresh-sims .ci/seeds SEED 500
 slice fresh-power-cuts npm run power-cuts -- --cuts 5000 --seed SEED
 slice fresh-properties ENSEMBLE_PROPERTY_SEED=SEED ENSEMBLE_FUZZ_SEED=SEED ENSEMBLE_TREE_STEPS=6000 \

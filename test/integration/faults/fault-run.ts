@@ -37,7 +37,9 @@ const POLL_MS = 20;
 export interface RunOptions {
   readonly seed: number;
   readonly durationMs: number;
-  readonly report: (line: string) => void;
+  readonly report?: (line: string) => void;
+  /** Takes the place of the faults. `durationMs` is then a guess at how long it takes. */
+  readonly hurt?: () => Promise<void>;
 }
 
 /** The result of a run. */
@@ -78,7 +80,7 @@ export class FaultRun {
     const runs = this.#startClients().map((client) => client.run());
     const failures = Promise.allSettled(runs);
     try {
-      await this.#hurt();
+      await (this.#options.hurt?.() ?? this.#hurt());
       for (const client of this.#clients) client.rest();
       await this.#evaluateEnd();
     } catch (error) {
@@ -158,7 +160,7 @@ export class FaultRun {
     this.#faultCounts.set(fault.name, (this.#faultCounts.get(fault.name) ?? 0) + 1);
     const atS = ((performance.now() - this.#startedMs) / 1000).toFixed(1);
     const line = `${atS.padStart(7)} s  ${fault.name} (${to})`;
-    this.#options.report(line);
+    this.#options.report?.(line);
     // A landmark for the reader of a server's log.
     for (const id of ensemble.ids) appendFileSync(ensemble.process(id).logPath, `--- ${line}\n`);
     return heal;

@@ -2,11 +2,13 @@
  * Everything that the faults of a run act on: servers on a network and on disks that can be broken.
  * `fault-table.ts` decides what to do to them.
  */
+import { appendFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { enableAdminServers } from "../../support/clients/admin-client.ts";
 import { canHaveDiskFaults, diskFaultsIn } from "../../support/disk-faults-library.ts";
 import type { DiskFaults } from "../../support/disk-faults-library.ts";
-import { TestEnsemble } from "../../support/ensemble/test-ensemble.ts";
+import { formatZooCfg, type ZooCfg } from "../../support/ensemble/member-layout.ts";
+import { TestEnsemble, type EnsembleOptions } from "../../support/ensemble/test-ensemble.ts";
 import type { Impairment, Network } from "../../support/network/network.ts";
 import { Administrator, administratorConfig } from "./administrator.ts";
 
@@ -29,10 +31,18 @@ export interface Stage {
   readonly surprises: string[];
 }
 
+interface StageOptions extends EnsembleOptions {
+  readonly network: Network;
+  readonly baseFolder: string;
+  readonly hasDisks: boolean;
+  /** Returns further settings of one server. They override the stage's own. */
+  readonly settingsOf?: (id: number) => ZooCfg;
+}
+
 /** Starts `count` servers and returns at once. Their data goes below `baseFolder`. */
 export async function setStage(
   count: number,
-  { hasDisks, ...place }: { network: Network; baseFolder: string; hasDisks: boolean },
+  { hasDisks, settingsOf, ...place }: StageOptions,
 ): Promise<Stage> {
   const { network } = place;
   const config = {
@@ -52,6 +62,9 @@ export async function setStage(
     envOf: (id) => diskFaults.get(id)?.env ?? {},
   });
   await enableAdminServers(ensemble);
+  for (const { id, zooCfgPath } of ensemble.members) {
+    appendFileSync(zooCfgPath, formatZooCfg(settingsOf?.(id) ?? {}));
+  }
   if (canHaveDiskFaults()) {
     for (const { id, folder } of ensemble.members) diskFaults.set(id, diskFaultsIn(folder));
   }

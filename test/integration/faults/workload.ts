@@ -23,11 +23,14 @@ const plain: Asked = {
   hasWatch: false,
 };
 
+/** All nodes of a run lie below these. */
+export const PARENTS = ["/queue", "/ephemerals", "/registers"];
+
 /** Returns the parents, and all registers that a run of this length uses. */
 export function pathsToMake(durationMs: number): string[] {
   const count = (Math.ceil(durationMs / REGISTER_MS) + 1) * REGISTERS;
   const registers = Array.from({ length: count }, (_, index) => `/registers/${index}`);
-  return ["/queue", "/ephemerals", "/registers", ...registers];
+  return [...PARENTS, ...registers];
 }
 
 export class Workload {

@@ -5,14 +5,16 @@
  */
 import { readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
+import type { HeapSpaceInfo } from "node:v8";
 import type { ServerProcess } from "../../support/processes/server-process.ts";
 
 /** The memory of a server after garbage collection. */
 export interface Memory {
   /** Objects and buffers that can still be reached. */
   readonly liveBytes: number;
-  /** The objects among them. */
-  readonly heapBytes: number;
+  /** The objects among them, without compiled code, which grows for a long time. */
+  readonly objectBytes: number;
+  readonly bufferBytes: number;
   /**
    * Resident memory, as the kernel counts it. Freed memory returns to the kernel late, or in part.
    */
@@ -21,7 +23,10 @@ export interface Memory {
 
 const COLLECTIONS = 3;
 const PAUSE_MS = 200;
-const USAGE = { expression: "process.memoryUsage()", returnByValue: true };
+const USAGE =
+  "({ ...process.memoryUsage(), spaces: process.getBuiltinModule('v8').getHeapSpaceStatistics() })";
+
+type Usage = NodeJS.MemoryUsage & { readonly spaces: readonly HeapSpaceInfo[] };
 
 export async function settledMemory({ pid, logPath }: ServerProcess): Promise<Memory> {
   const listening = [...readFileSync(logPath, "utf8").matchAll(/listening on (ws:\S+)/gu)];
@@ -37,11 +42,18 @@ export async function settledMemory({ pid, logPath }: ServerProcess): Promise<Me
     // Another thread returns pages to the kernel, which takes a moment.
     await sleep(PAUSE_MS);
   }
-  const answer = await ask(inspector, "Runtime.evaluate", USAGE);
+  const answer = await ask(inspector, "Runtime.evaluate", {
+    expression: USAGE,
+    returnByValue: true,
+  });
   inspector.close();
-  const { result } = JSON.parse(answer) as { result: { result: { value: NodeJS.MemoryUsage } } };
-  const { heapUsed: heapBytes, external } = result.result.value;
-  return { liveBytes: heapBytes + external, heapBytes, residentBytes: residentBytesOf(pid) };
+  const { result } = JSON.parse(answer) as { result: { result: { value: Usage } } };
+  const { heapUsed, external, spaces } = result.result.value;
+  const objectBytes = spaces
+    .filter((space) => !/code|trusted/u.test(space.space_name))
+    .reduce((sum, space) => sum + space.space_used_size, 0);
+  const residentBytes = residentBytesOf(pid);
+  return { liveBytes: heapUsed + external, objectBytes, bufferBytes: external, residentBytes };
 }
 
 export function residentBytesOf(pid: number): number {

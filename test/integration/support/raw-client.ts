@@ -192,6 +192,11 @@ export class RawClient {
     await this.closed;
   }
 
+  /** Drops the connection with a reset, so that the kernel keeps nothing of it. */
+  reset(): void {
+    if (this.#socket.writable) this.#socket.resetAndDestroy();
+  }
+
   #take(frame: Buffer): void {
     const waiter = this.#waiters.shift();
     if (waiter === undefined) this.#frames.push(frame);

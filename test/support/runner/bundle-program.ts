@@ -12,6 +12,11 @@ import { bundlePackage } from "../../../scripts/build/bundle-package.ts";
 /** Vitest calls this function for each suite before its tests. */
 export async function setup(): Promise<void> {
   if (process.env["ENSEMBLE_TEST_PROGRAM"] !== undefined) return;
+  process.env["ENSEMBLE_TEST_PROGRAM"] = await bundleProgram();
+}
+
+/** Returns the entry point of a new bundle, which is removed when this process ends. */
+export async function bundleProgram(): Promise<string> {
   const root = mkdtempSync(join(tmpdir(), "ensemble-program-"));
   process.once("exit", () => rmSync(root, { recursive: true, force: true, maxRetries: 3 }));
   for (const name of ["package.json", "node_modules", "manifests", "docs"]) {
@@ -22,7 +27,7 @@ export async function setup(): Promise<void> {
   writeFileSync(join(root, "dist/console/page.json"), JSON.stringify(await buildPage()));
   const plugin = `#!${process.execPath}\nimport "./ensemble.js";\n`;
   writeFileSync(join(root, "dist/main/kubectl-ensemble"), plugin, { mode: 0o755 });
-  process.env["ENSEMBLE_TEST_PROGRAM"] = join(root, "dist/main/ensemble.js");
   // Saves each start the compilation of the bundle and of its packages.
   process.env["NODE_COMPILE_CACHE"] = join(root, "compiled");
+  return join(root, "dist/main/ensemble.js");
 }

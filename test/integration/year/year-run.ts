@@ -1,0 +1,176 @@
+/**
+ * Twelve months. Each is a `FaultRun` with its recording clients and its checks, in which the crowd
+ * and the upheavals take the place of faults. Then all comes to rest, and is measured.
+ */
+import { readdirSync } from "node:fs";
+import path from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { FolderStore, findRanges, openArchive } from "../../../src/backup/index.ts";
+import { seededRandom } from "../../../src/base/index.ts";
+import { complaintsOf } from "../../support/checks/complaints.ts";
+import { eventually } from "../../support/eventually.ts";
+import { openPlainNetwork } from "../../support/network/plain-network.ts";
+import { findFreePorts } from "../../support/processes/ports.ts";
+import { runCommand } from "../../support/processes/run-command.ts";
+import { startServerProcess, type ServerProcess } from "../../support/processes/server-process.ts";
+import { FaultRun } from "../faults/fault-run.ts";
+import { setStage, whenVoting, type Stage } from "../faults/stage.ts";
+import { PARENTS } from "../faults/workload.ts";
+import { Crowd, GUEST_PREFIX, LARGE_PATH } from "./crowd.ts";
+import { DOCUMENTS_PATH, Documents } from "./documents.ts";
+import { findRises, measure, type Levels } from "./levels.ts";
+import { TIMEOUT_MS, Upheavals } from "./upheavals.ts";
+
+const MONTHS = 12;
+const SESSIONS_IN_A_YEAR = 1_000_000;
+/** Upheavals come after so many sessions. */
+const SESSIONS_IN_A_STEP = 1000;
+/** A guess at the most that a month takes at scale 1. It decides on the number of registers. */
+const MONTH_MS = 300_000;
+const NODE_FLAGS = ["--max-semi-space-size=8", "--inspect=127.0.0.1:0"];
+
+export interface YearOptions {
+  readonly seed: number;
+  /** Multiplies all counts. */
+  readonly scale: number;
+  /** The program's entry point. */
+  readonly entry: string;
+  readonly baseFolder: string;
+  /** Called at the end of each month. */
+  readonly report: (counts: Readonly<Record<string, number>>, levels: Levels) => void;
+}
+
+/** Returns the problems that were found, as sentences. @throws if the year cannot go on. */
+export async function runYear(options: YearOptions): Promise<string[]> {
+  const { entry, baseFolder } = options;
+  const [metricsPort = 0] = await findFreePorts(1);
+  const network = await openPlainNetwork();
+  const stage = await setStage(3, {
+    network,
+    baseFolder,
+    hasDisks: false,
+    timeoutMs: TIMEOUT_MS,
+    nodeFlags: NODE_FLAGS,
+    argsOf: ({ zooCfgPath }) => [entry, "server", zooCfgPath],
+    settingsOf: (id) => ({
+      syncLimit: 20,
+      initLimit: 40,
+      snapCount: 50_000,
+      snapSizeLimitInKb: 6144,
+      maxClientCnxns: 0,
+      "metricsProvider.className":
+        "org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider",
+      "metricsProvider.httpPort": metricsPort,
+      "metricsProvider.httpHost": network.hostOf(id),
+    }),
+  });
+  try {
+    await whenVoting(stage.ensemble, TIMEOUT_MS);
+    return await new Year(stage, options).run(metricsPort);
+  } finally {
+    await stage.ensemble.dispose();
+  }
+}
+
+class Year {
+  readonly #stage: Stage;
+  readonly #options: YearOptions;
+  readonly #crowd: Crowd;
+  readonly #upheavals: Upheavals;
+  readonly #documents = new Documents();
+  readonly #archive: string;
+
+  constructor(stage: Stage, options: YearOptions) {
+    this.#stage = stage;
+    this.#options = options;
+    this.#crowd = new Crowd(stage.ensemble.members, seededRandom(options.seed ^ 0xc0));
+    this.#upheavals = new Upheavals(stage, seededRandom(options.seed));
+    this.#archive = path.join(options.baseFolder, "archive");
+  }
+
+  async run(metricsPort: number): Promise<string[]> {
+    const { seed, scale, report } = this.#options;
+    const { ensemble } = this.#stage;
+    const upheavals = this.#upheavals;
+    const archiver = await this.#startArchiver();
+    await upheavals.withClient(async (client) => {
+      await client.create(LARGE_PATH, Buffer.alloc(100_000));
+      await client.create(DOCUMENTS_PATH);
+    });
+    const months: Levels[] = [];
+    let checked = 0;
+    for (let month = 1; month <= MONTHS; month++) {
+      const { problems, history } = await new FaultRun(this.#stage, {
+        seed: seed + month * 1000,
+        durationMs: MONTH_MS * scale,
+        hurt: () => this.#age(month),
+      }).run();
+      if (problems.length > 0) return problems.map((problem) => `Month ${month}: ${problem}`);
+      checked += history.operations.length;
+      await upheavals.withClient(async (client) => {
+        for (const parent of PARENTS) await client.deleteSubtree(parent);
+      });
+      if (archiver.hasExited()) return [`The archiver ended: ${await archiver.exited}`];
+      const levels = await measure(ensemble, archiver, metricsPort);
+      months.push(levels);
+      report({ month, sessions: this.#crowd.sessionCount, ...upheavals.counts, checked }, levels);
+    }
+    await this.#checkArchive(archiver);
+    return [...findRises(months), ...complaintsOf(ensemble, ["ensemble"])];
+  }
+
+  /** Lets a month pass, and waits until nothing is left of its crowd. */
+  async #age(month: number): Promise<void> {
+    const { scale } = this.#options;
+    const [crowd, upheavals] = [this.#crowd, this.#upheavals];
+    const sessions = SESSIONS_IN_A_YEAR * scale;
+    const steps = Math.ceil(sessions / MONTHS / SESSIONS_IN_A_STEP);
+    let isCrowded = true;
+    const stir = async (): Promise<void> => {
+      for (let step = (month - 1) * steps; step < month * steps; step++) {
+        const share = (step + 1) / (MONTHS * steps);
+        while (isCrowded && crowd.sessionCount < (sessions * step) / (MONTHS * steps))
+          await sleep(20);
+        await upheavals.ageTo(share * scale);
+        await upheavals.withClient((client) => this.#documents.ageTo(share, client));
+      }
+    };
+    const visits = crowd.growTo((sessions * month) / MONTHS).finally(() => (isCrowded = false));
+    await Promise.all([visits, stir()]).finally(() => crowd.stop());
+    await upheavals.letElderLead();
+    const isGone = async (): Promise<boolean> => {
+      const { children } = await upheavals.withClient((client) => client.getChildren("/"));
+      return !children.some((name) => name.startsWith(GUEST_PREFIX)) && crowd.isGone();
+    };
+    await eventually("the crowd's nodes and connections are gone", isGone, TIMEOUT_MS, 500);
+  }
+
+  #startArchiver(): Promise<ServerProcess> {
+    const { entry, baseFolder: folder } = this.#options;
+    const servers = this.#stage.ensemble.connectString();
+    const args = [...NODE_FLAGS, entry, "backup", "archive", this.#archive, "-s", servers];
+    return startServerProcess({
+      name: "archiver",
+      file: process.execPath,
+      args,
+      folder,
+      clientPort: 0,
+    });
+  }
+
+  /** Waits until the archive has the last write, and lets `backup verify` replay all of it. */
+  async #checkArchive(archiver: ServerProcess): Promise<void> {
+    const { mzxid } = await this.#upheavals.withClient((client) => client.setData("/", ""));
+    const [name = ""] = readdirSync(this.#archive);
+    const isArchived = async (): Promise<boolean> => {
+      const ranges = findRanges(await openArchive(new FolderStore(this.#archive), name));
+      return ranges.some(({ to }) => to.zxid >= mzxid);
+    };
+    await eventually("the last write is archived", isArchived, TIMEOUT_MS, 500);
+    await archiver.stop();
+    const verify = [this.#options.entry, "backup", "verify", this.#archive];
+    await runCommand(process.execPath, verify, {
+      timeoutMs: TIMEOUT_MS * (1 + 4 * this.#options.scale),
+    });
+  }
+}
