@@ -27,6 +27,7 @@ import { LogRetention } from "./log/log-retention.ts";
 import { TxnLog } from "./log/txn-log.ts";
 import { MARK_NAME, Quarantine, type Damage } from "./recovery/quarantine.ts";
 import { recoverHistory, type RecoveryTarget } from "./recovery/recovery.ts";
+import { NEWEST_LOG_NAME } from "./folders/lost-log.ts";
 import { SnapshotStore, type SnapshotInfo } from "./snapshots/snapshot-store.ts";
 import { StorageError, isOutOfSpace } from "./storage-error.ts";
 import type { RecoveredState, StorageOptions, StorageStats } from "./storage-options.ts";
@@ -323,6 +324,11 @@ export class Storage {
    */
   readVolume(): Promise<VolumeRecord | null> {
     return readVolumeRecord(this.#folders.snapshots);
+  }
+
+  /** Whether a server of this version has logged here. It has written a volume record before. */
+  async hasLogNote(): Promise<boolean> {
+    return (await this.#folders.snapshots.names()).includes(NEWEST_LOG_NAME);
   }
 
   /** Durably replaces the disk's volume record. */

@@ -55,6 +55,7 @@ export function createContext(options: PeerOptions, outbox: Outbox): PeerContext
     shownEpoch: disk.shownEpoch ?? 0,
     volume,
     committedZxid: volume.isIncomplete ? undefined : findCommitted(recent, committedZxid),
+    lostZxid: volume.isIncomplete && disk.lastZxid > 0n ? committedZxid : undefined,
     hasServed: false,
     refused: undefined,
     newEnsembleId: options.newEnsembleId,

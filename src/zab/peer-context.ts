@@ -52,6 +52,8 @@ export interface PeerContext {
   volume: VolumeRecord;
   /** The newest transaction that is known to be committed, as of the end of the last service. */
   committedZxid: bigint | undefined;
+  /** A committed transaction that an incomplete disk has lost, and that its leader must have. */
+  lostZxid: bigint | undefined;
   /** Whether this server is or was in service in its present role. */
   hasServed: boolean;
   /** A leader that lacked committed transactions, and is no candidate for a while. */
@@ -156,6 +158,7 @@ export function discardHistory(context: PeerContext, reason?: string): void {
   const why = reason === undefined ? {} : { reason };
   startDiskOp(context, { seq: context.outbox.nextSeq(), kind: "discard", zxid: -1n, ...why });
   context.committedZxid = undefined;
+  context.lostZxid = undefined;
   context.history.reset(-1n);
   context.currentEpoch = 0;
 }

@@ -1,11 +1,12 @@
 /** No disk overrules a quorum: starts without the other voters, foreign disks, and old ones. */
-import { readFileSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import type { ZooCfg } from "../support/ensemble/member-layout.ts";
 import { command, givenUp, homeOf, nodesOn, replaceFolder } from "../support/ensemble/mistakes.ts";
 import { restartLeader, runAlone, whenReported, write } from "../support/ensemble/mistakes.ts";
 import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
+import { eventually } from "../support/eventually.ts";
 
 async function startWithData(settings: ZooCfg = {}): Promise<TestEnsemble> {
   const group = await TestEnsemble.start(3, { syncLimit: 20, ...settings }, { timeoutMs: 60_000 });
@@ -93,6 +94,21 @@ test("a member that took a write alone stays out, until a person gives that writ
   await runAlone(group, 3, async () =>
     expect(await nodesOn(group, 3)).toEqual(["alone", "before"]),
   );
+});
+
+test("a member that took a write alone stays out also if its record is deleted", async () => {
+  const group = await startWithData();
+  const note = path.join(homeOf(group, 3), "newestLog");
+  await eventually("the log is noted", () => existsSync(note));
+  await runAlone(group, 3, () => write(group, [3], "/alone"));
+  await write(group, [1, 2], "/after");
+  rmSync(path.join(homeOf(group, 3), "volume.json"));
+  await group.startServer(3);
+  await restartLeader(group, [1, 2]);
+  await whenReported(group, 3, "otherBranch");
+  await rejoin(group, 3);
+  expect(await nodesOn(group, 3)).toEqual(["after", "before"]);
+  expect(givenUp(group, 3)).toHaveLength(1);
 });
 
 test("a recovery from the odd member takes the others along, with their data set aside", async () => {

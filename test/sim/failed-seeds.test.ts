@@ -57,6 +57,10 @@ const MISTAKES: readonly Row[] = [
   [31, "a recovered server and an empty disk counted as consent"],
   [145, "copies of a recovered disk counted as consent"],
   [95, "older logs beside a new epoch won an election"],
+  [132, "false alarm: a split question hid a server's fault from status"],
+  [141, "an incomplete disk forgot what it knew to be committed"],
+  [279, "a disk that ran alone and lost its record won an election"],
+  [332, "false alarm: the administrator did not know a warning"],
 ];
 
 const CORE: readonly Row[] = [

@@ -22,8 +22,8 @@ function incomplete(sid: number): Buffer {
 }
 
 /** Returns server 1 with an empty disk. It has a link to server 3, which a quorum follows. */
-function emptyFollower(): ScriptedPeer {
-  const peer = new ScriptedPeer({ snapshot: -1n, volume: { isIncomplete: true } });
+function emptyFollower(disk: object = { snapshot: -1n, volume: { isIncomplete: true } }) {
+  const peer = new ScriptedPeer(disk);
   const settled = { leader: 3, zxid: z(1, 1), epoch: 1, round: 4 };
   peer.vote(3, { ...settled, state: PeerState.leading });
   peer.vote(2, { ...settled, state: PeerState.following });
@@ -136,4 +136,16 @@ test("servers of different ensembles refuse each other", () => {
   // Servers that report no identity, such as ZooKeeper servers, are not checked.
   leader.accepted(4).receive(4, "followerInfo", 0n, learnerInfo(1));
   expect(leader.disk).toEqual(["accepted-epoch 1"]);
+});
+
+test("a disk that knows what it has lost refuses a history without that", () => {
+  const volume = { isIncomplete: true, committedZxid: z(1, 2) };
+  const after = (...zxids: bigint[]) => {
+    const peer = emptyFollower({ log: [z(1, 1)], currentEpoch: 1, volume });
+    peer.receive(1, "leaderInfo", z(2, 0), int(0x10000)).persist().receive(1, "diff", z(1, 1));
+    for (const zxid of zxids) peer.propose(1, zxid).receive(1, "commit", zxid);
+    return peer.receive(1, "newLeader", z(2, 0)).peer.rejection?.code;
+  };
+  expect([after(), after(z(2, 1))]).toEqual(["lost-writes", "lost-writes"]);
+  expect([after(z(1, 2)), after(z(1, 2), z(2, 1))]).toEqual([undefined, undefined]);
 });

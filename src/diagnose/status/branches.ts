@@ -64,9 +64,12 @@ export function adviseOnBranches(
     const who = side.who.join(" and ");
     const hasOtherLines = served?.branch?.isAlone === true || isRecoveredAlone(side.standing);
     const lines = hasOtherLines ? "give it the leader's server.N lines, " : "";
-    return [
+    const keepServed =
       `to keep what is served, ${name}, and give up ${lossOf(side.standing, served, who)}: ` +
-        `stop ${who}, run '${REJOIN}' there, ${lines}and start it`,
+      `stop ${who}, run '${REJOIN}' there, ${lines}and start it`;
+    if (![...whole.values()].includes(side.who[0] ?? "")) return [keepServed];
+    return [
+      keepServed,
       `or, to keep ${describe(side)}, and give up ` +
         `${lossOf(served, side.standing, "the leader")}: ${stepToKeep(side)}`,
     ];

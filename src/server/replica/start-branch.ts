@@ -42,6 +42,19 @@ export function settleRestore(volume: VolumeRecord, loaded: LoadedState): Volume
   return { ...volume, branch: { isSettled: false, origin: { cause: "restore", ...from } } };
 }
 
+/**
+ * Returns the record for a disk whose own was deleted. Nobody knows whether it ran alone, so it
+ * counts only for other such disks.
+ */
+export async function nameLostRecord(volume: VolumeRecord, start: Start): Promise<VolumeRecord> {
+  const { storage, loaded, logger } = start;
+  if (loaded.isEmpty || volume.branch !== undefined || !(await storage.hasLogNote())) return volume;
+  logger.error("The file volume.json was deleted, so the branch of this disk is unknown", {
+    advice: "'ensemble status' names the choices if this server stays out",
+  });
+  return { ...volume, historyId: "unknown", branch: { isSettled: true } };
+}
+
 /** Returns the record for a start as the only voter. */
 export async function beginAlone(volume: VolumeRecord, start: Start): Promise<VolumeRecord> {
   const { historyId, branch, committedZxid } = volume;

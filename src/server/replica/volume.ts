@@ -10,7 +10,8 @@ import { StorageError, type Storage } from "../../storage/index.ts";
 import { formatHex, formatVolumeRecord, plainVolume, type VolumeRecord } from "../../wire/index.ts";
 import { hasOtherVoters } from "./create-peer.ts";
 import type { LoadedState } from "./load-state.ts";
-import { beginAlone, settleRestore, takeBackAlone, type Start } from "./start-branch.ts";
+import { beginAlone, nameLostRecord, settleRestore, takeBackAlone } from "./start-branch.ts";
+import type { Start } from "./start-branch.ts";
 
 /** The result of the recovery. */
 export interface FoundDisk {
@@ -42,6 +43,7 @@ export async function settleVolume(
   if (loaded.isEmpty) volume = { ...volume, historyId: undefined, branch: undefined };
   volume = settleRestore(volume, loaded);
   const start = { storage, config, loaded, logger };
+  if (before === null && hasOtherVoters(config)) volume = await nameLostRecord(volume, start);
   const former = hasOtherVoters(config) ? await takeBackAlone(volume, start) : undefined;
   if (former !== undefined) {
     const { historyId, branch, committedZxid } = former;
@@ -66,7 +68,7 @@ export async function settleVolume(
         "would not vote",
     );
   }
-  const isChanged = formatVolumeRecord(volume) !== formatVolumeRecord(before ?? plainVolume);
+  const isChanged = before === null || formatVolumeRecord(volume) !== formatVolumeRecord(before);
   if (isChanged) await storage.saveVolume(volume);
   return { volume, isCut: former !== undefined };
 }

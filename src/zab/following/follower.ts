@@ -314,7 +314,7 @@ export class Follower implements RoleMachine {
       this.#end("Unexpected proposal");
       return;
     }
-    if (this.#isInSnapshot(run.last)) return;
+    if (this.#isInSnapshot(run.last) || this.#endsAtGap(zxidEpoch(run.last))) return;
     this.#pending.receive(run);
     // Only a leader in service proposes.
     if (this.#phase === "new-leader") settleHistory(this.#context);
@@ -328,6 +328,12 @@ export class Follower implements RoleMachine {
    */
   #isInSnapshot(zxid: bigint): boolean {
     return this.#phase === "synchronisation" && this.#replacement.covers(zxid);
+  }
+
+  #endsAtGap(epoch: number): boolean {
+    if (this.#phase !== "synchronisation") return false;
+    this.#end(this.#handshake.refuseGap(this.newestZxid, epoch));
+    return this.#endReason !== undefined;
   }
 
   /** @param activation for a reconfiguration: the encoded id of the server that leads under it. */
@@ -363,6 +369,7 @@ export class Follower implements RoleMachine {
       this.#end("Unexpected NEWLEADER");
       return;
     }
+    if (this.#endsAtGap(this.epoch)) return;
     this.#phase = "new-leader";
     this.#reconfig.receiveNewLeader(packet.data);
     adoptIdentity(this.#context, this.#handshake.ensembleId);
@@ -381,6 +388,7 @@ export class Follower implements RoleMachine {
     settleHistory(this.#context);
     if (volume.isIncomplete) {
       this.#phase = "made-whole";
+      this.#context.lostZxid = undefined;
       saveVolume(this.#context, { isIncomplete: false, isIdSettled: volume.ensembleId !== null });
       return;
     }

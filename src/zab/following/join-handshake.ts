@@ -162,15 +162,26 @@ export class JoinHandshake {
     if (this.#wantsSnapshot && type !== PacketType.snap) {
       return "The leader offers no snapshot, and nothing else will do";
     }
-    return type === PacketType.diff ? undefined : this.#refuseCut(zxid);
+    if (type === PacketType.diff) return undefined;
+    return this.#refuseCut(zxid, this.#context.committedZxid);
+  }
+
+  /**
+   * Returns the reason if the leader's history goes on to `epoch` after `zxid`, without a committed
+   * transaction that this disk has lost. Most disks may have lost it, and only this one may know.
+   */
+  refuseGap(zxid: bigint, epoch: number): string | undefined {
+    const { lostZxid } = this.#context;
+    if (lostZxid === undefined || epoch <= zxidEpoch(lostZxid)) return undefined;
+    return this.#refuseCut(zxid, lostZxid);
   }
 
   /**
    * Checks the zxid at which the leader wants to cut or replace the history. Returns the reason if
    * that would lose a committed transaction. This needs nothing from the leader.
    */
-  #refuseCut(zxid: bigint): string | undefined {
-    const { committedZxid, nowMs, timing } = this.#context;
+  #refuseCut(zxid: bigint, committedZxid: bigint | undefined): string | undefined {
+    const { nowMs, timing } = this.#context;
     if (committedZxid === undefined || zxid >= committedZxid) return undefined;
     const reason =
       `It lacks the transactions after ${formatHex(zxid)} up to ${formatHex(committedZxid)}, ` +

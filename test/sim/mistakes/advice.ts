@@ -65,7 +65,7 @@ const steps: readonly (readonly [name: string, words: RegExp, action?: Action])[
   ],
   [
     "warning",
-    /^there were \d+ new leaders|, because it has moved damaged files aside|, because its digest was wrong|: keep its files for a bug report|EnsembleFilesDeleted/u,
+    /^there were \d+ new leaders|, because it has moved damaged files aside|, because its digest was wrong|: keep its files for a bug report|EnsembleFilesDeleted|EnsembleSessionsExpire/u,
   ],
   ["wait", /^wait (?:for|until) /u],
   ["look", /^check (?:that .* reaches|the disk|the network between)|^if the cause stays unclear/u],
