@@ -4,7 +4,12 @@
  */
 import { OpCode } from "../../wire/index.ts";
 import { CLOSING_COST_MAX } from "../sessions/closing-cost.ts";
-import type { ClientConnection } from "./client-connection.ts";
+
+interface Requester {
+  readonly sessionId: bigint;
+  readonly isOpen: boolean;
+  endDelay(): void;
+}
 
 /** The bytes of setWatches requests after which the others wait for the next turn. */
 const RESTORED_BYTES_MAX = 128 * 1024;
@@ -21,7 +26,7 @@ export class BulkRequests {
   }
 
   /** Counts a request's frame, or returns false: then it must be offered again at `endDelay`. */
-  admit(connection: ClientConnection, buffer: Buffer, offset: number, end: number): boolean {
+  admit(connection: Requester, buffer: Buffer, offset: number, end: number): boolean {
     const type = buffer.readInt32BE(offset + 4);
     if (type === OpCode.closeSession) {
       return this.#closes.admit(connection, this.closingCost(connection.sessionId));
@@ -39,18 +44,18 @@ export class BulkRequests {
 
 class Line {
   readonly #costMax: number;
-  readonly #isUnderWay: (connection: ClientConnection) => boolean;
-  readonly #waiting = new Set<ClientConnection>();
-  readonly #started = new Map<ClientConnection, number>();
+  readonly #isUnderWay: (connection: Requester) => boolean;
+  readonly #waiting = new Set<Requester>();
+  readonly #started = new Map<Requester, number>();
   #cost = 0;
 
   /** @param isUnderWay whether a connection's request still counts after its turn. */
-  constructor(costMax: number, isUnderWay: (connection: ClientConnection) => boolean) {
+  constructor(costMax: number, isUnderWay: (connection: Requester) => boolean) {
     this.#costMax = costMax;
     this.#isUnderWay = isUnderWay;
   }
 
-  admit(connection: ClientConnection, cost: number): boolean {
+  admit(connection: Requester, cost: number): boolean {
     if (cost <= this.#costMax * FREE_PART) return true;
     if (this.#cost >= this.#costMax) {
       this.#waiting.add(connection);
