@@ -20,6 +20,8 @@ export interface DataRoom {
   readonly state: (typeof ROOM_STATES)[number];
   readonly usedBytes: number;
   readonly maxBytes: number;
+  /** The part of `usedBytes` that sessions and watches take, if the leader tells of any. */
+  readonly clientBytes?: number;
   /** The voter with the least memory, and its limit. */
   readonly serverId: number;
   readonly memoryBytes: number;
@@ -101,6 +103,7 @@ export function parseSrvr(text: string): ServerReport | null {
     dataRoom: roomOf(
       all("Data room", "(\\w+) (\\d+) (\\d+) (\\d+) (\\d+)")[0] ?? [],
       all("Subtree", "(\\d+) (\\d+) (/.*)"),
+      count("Client memory"),
     ),
     concerns: count("Alerts") === null ? null : concerns,
     config: parseMembership(all("Member").join("\n")),
@@ -116,14 +119,26 @@ function standingOf(text: string | null): Standing | null {
   }
 }
 
-function roomOf([name, ...figures]: string[], subtrees: string[][]): DataRoom | null {
+function roomOf(
+  [name, ...figures]: string[],
+  subtrees: string[][],
+  clientBytes: number | null,
+): DataRoom | null {
   const state = ROOM_STATES.find((known) => known === name);
   if (state === undefined) return null;
   const [usedBytes = 0, maxBytes = 0, serverId = 0, memoryBytes = 0] = figures.map(Number);
   const largest = subtrees.map(([bytes, nodes, path = ""]) => {
     return { path, bytes: Number(bytes), nodes: Number(nodes) };
   });
-  return { state, usedBytes, maxBytes, serverId, memoryBytes, largest };
+  return {
+    state,
+    usedBytes,
+    maxBytes,
+    serverId,
+    memoryBytes,
+    largest,
+    ...(clientBytes !== null && { clientBytes }),
+  };
 }
 
 /** Returns the mode with this name, or null. */

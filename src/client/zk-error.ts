@@ -189,7 +189,7 @@ const reasons: Readonly<Record<ZkErrorCode, string>> = {
   requestTimeout: "the request timed out in the ensemble",
   reconfigDisabled: "reconfiguration is disabled",
   sessionClosedRequireSaslAuth: "the server requires SASL authentication",
-  quotaExceeded: "a quota would be exceeded",
+  quotaExceeded: "a quota would be exceeded, or the servers' memory is full",
   throttledOp: "the server is throttling requests",
   clientClosed: "the client is closed",
   queueFull: "too many requests are waiting for replies",

@@ -214,6 +214,15 @@ test("files that a server lacks for its next start are named as its problem", ()
   expect(status.next[0]).toMatch(/^look at server 2 .*runbook EnsembleFilesDeleted/u);
 });
 
+test("memory that watches fill is not blamed on nodes", () => {
+  const room = ["Data room: full 1000 1000 1 4194304", "Subtree: 10 3 /zookeeper"];
+  const stepWith = (bytes: number) =>
+    evaluate(three, leads(1, [2, 3], ...room, `Client memory: ${bytes}`), follows(2), follows(3))
+      .next[0];
+  expect(stepWith(900)).toMatch(/^stop the clients .*most by sessions and watches$/u);
+  expect(stepWith(100)).toMatch(/^delete nodes.*most is in \/zookeeper/u);
+});
+
 const branchOf = (historyId: string, cause?: string, more: object = {}): string => {
   const origin = cause && { cause, history: "a", zxid: "0x5", epoch: 1, key: "k", replaces: [] };
   const branch = { format: 1, isSettled: true, origin, ...more };

@@ -99,7 +99,7 @@ test("rebalance gives a restarted server its share, once all is well", { timeout
   await group.start("ensemble", 3);
   await group.whenLed();
   const status = async (): Promise<unknown> => JSON.parse((await run("status")).lines.join(""));
-  const advice = /^run 'ensemble rebalance': next to no client uses server 3 /u;
+  const advice = / run 'ensemble rebalance -s 127\S+': next to no client uses server 3 /u;
   expect(await status()).toMatchObject({ state: "well", next: [expect.stringMatching(advice)] });
   const first = await rebalance();
   expect(first).toMatchObject({ even: true, reason: null, exitCode: 0 });

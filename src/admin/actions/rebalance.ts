@@ -65,7 +65,9 @@ export async function rebalance(scope: ActionScope, all: Balance[]): Promise<str
 async function shed(scope: ActionScope, one: Balance, percentage: number, all: readonly Balance[]) {
   const { admin, isEnsemble } = one.server;
   if (admin === null) {
-    one.problem = isEnsemble ? "its admin server is off" : "it is a ZooKeeper server";
+    one.problem = isEnsemble
+      ? "its admin server is off (admin.enableServer)"
+      : "it is a ZooKeeper server";
     return 0;
   }
   try {

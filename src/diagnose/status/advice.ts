@@ -32,7 +32,7 @@ export function adviseOn(known: Known, observation: Observation, doctor: string)
     ...adviseOnLostDisks(members, observation),
     ...adviseOnBranches(new Map(odd), observation),
     ...adviseOnAlerts(known),
-    ...(state === "well" ? adviseOnBalance(members, observation) : []),
+    ...(state === "well" ? adviseOnBalance(members, observation, doctor) : []),
   ];
   if (areOthersUnknown)
     return state === "unknown" && !isTurnedAway(members)
@@ -58,7 +58,11 @@ export function adviseOnAlerts({ members, alerts, dataRoom }: Known): string[] {
   return dataRoom?.state === "full" ? [...room, ...steps] : [...steps, ...room];
 }
 
-function adviseOnBalance(members: readonly MemberStatus[], { probes }: Observation): string[] {
+function adviseOnBalance(
+  members: readonly MemberStatus[],
+  { probes }: Observation,
+  doctor: string,
+): string[] {
   const servers = members.flatMap(({ clients, ...member }, index) => {
     const report = reportOf(probes[index]);
     if (clients === null || report === undefined || !takesClients(report)) return [];
@@ -67,7 +71,9 @@ function adviseOnBalance(members: readonly MemberStatus[], { probes }: Observati
   const idle = findIdle(servers);
   if (idle.length === 0) return [];
   const canShed = servers.some((server) => server.isEnsemble && !idle.includes(server));
-  const step = canShed ? "run 'ensemble rebalance'" : "restart some clients";
+  // Without the servers, the command would go to those of the default address.
+  const command = `ensemble rebalance${/ -s .*/u.exec(doctor)?.[0] ?? " -s SERVERS"}`;
+  const step = canShed ? `if clients know all servers, run '${command}'` : "restart some clients";
   return [`${step}: next to no client uses ${idle.map(nameOf).join(", ")}, while others are busy`];
 }
 

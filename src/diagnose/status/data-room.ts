@@ -11,6 +11,9 @@ export function describeRoom(room: DataRoom): string {
     const count = nodes === 1 ? "1 node" : `${formatCount(nodes)} nodes`;
     return `${path} (${formatBytes(bytes)}, ${count})`;
   });
+  if (isOfClients(room)) {
+    return `${use} that ${limit} are used, most by sessions and watches`;
+  }
   const where = names.length === 0 ? "" : `; most is in ${names.join(", ")}`;
   return `the data takes ${use} that ${limit}${where}`;
 }
@@ -18,5 +21,17 @@ export function describeRoom(room: DataRoom): string {
 /** Returns the step to take; none while the room is ample or unknown. */
 export function adviseOnRoom(room: DataRoom | null): string[] {
   if (room === null || room.state === "ample") return [];
-  return [`delete nodes, or give the servers more memory: ${describeRoom(room)}`];
+  return [`${stepForRoom(room)}: ${describeRoom(room)}`];
+}
+
+/** Returns the step that frees most of the room. */
+export function stepForRoom(room: DataRoom): string {
+  const step = isOfClients(room)
+    ? "stop the clients that 'ensemble sessions --sort watches' lists first"
+    : "delete nodes";
+  return `${step}, or give the servers more memory`;
+}
+
+function isOfClients({ clientBytes = 0, usedBytes }: DataRoom): boolean {
+  return clientBytes > usedBytes / 2;
 }

@@ -70,6 +70,11 @@ const dataFillsMemory: Alert = {
   mitigation: [
     { text: "Delete what is not needed. Writes work again at once." },
     {
+      text:
+        "If sessions and watches take most, stop the clients that " +
+        "`ensemble sessions --sort watches` lists first.",
+    },
+    {
       text: "Or raise the limit, here to 4Gi. The members restart one at a time.",
       kubernetes: [patchSpec({ resources: { limits: { memory: "4Gi" } } })],
     },

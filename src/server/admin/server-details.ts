@@ -53,11 +53,12 @@ export function formatDetails(
 
 /** Returns a leader's room for data, and the largest subtrees that the caller could find anyway. */
 function formatRoom(facts: ServerFacts, caller: ClientConnection): string[] {
-  const room = facts.parts?.memory.room;
+  const { room, clientBytes = 0 } = facts.parts?.memory ?? {};
   if (room === undefined) return [];
   const { state, usedBytes, maxBytes, serverId, memoryBytes, largest } = room;
   return [
     `Data room: ${state} ${usedBytes} ${maxBytes} ${serverId} ${memoryBytes}`,
+    ...(clientBytes > 0 ? [`Client memory: ${clientBytes}`] : []),
     ...largest
       .filter(({ path }) => mayFind(facts, path, caller))
       .map(({ path, bytes, nodes }) => `Subtree: ${bytes} ${nodes} ${path}`),

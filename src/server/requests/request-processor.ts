@@ -275,6 +275,8 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     if (txn.type !== OpCode.closeSession) return;
     // A session that is ended on request may have answers from the same turn.
     if (asker?.isOpen === true && asker.isDirty) this.closer.closeNow(asker);
+    // Its client may keep the socket open for a while.
+    if (asker !== undefined) this.#watches.removeWatcher(asker);
     this.sessions.ended(txn.clientId);
     this.#router().relay.ended(txn.clientId);
   }

@@ -26,7 +26,7 @@ const RISES = {
 };
 
 export type Levels = Record<keyof typeof RISES, number>;
-export const LEVEL_NAMES = Object.keys(RISES) as (keyof Levels)[];
+const LEVEL_NAMES = Object.keys(RISES) as (keyof Levels)[];
 
 /** Measures the elder and the archiver at rest. For the disk, it takes the fullest of all servers. */
 export async function measure(

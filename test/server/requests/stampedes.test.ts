@@ -44,6 +44,16 @@ test("clients restore many watches in turns, and each keeps the order of its req
   expect(server.processor.watches.watchCount).toBe(18_003);
 });
 
+test("the watches of a closed session go while its socket is still open", () => {
+  const server = new ScriptedServer();
+  const client = server.clientWithSession();
+  restore(client, 10);
+  close(client);
+  server.commit();
+  server.processor.flush();
+  expect(server.processor.watches.watchCount).toBe(0);
+});
+
 test("the watches of a closed connection go in steps, and fire no more", () => {
   const server = new ScriptedServer();
   const [client, writer] = [server.clientWithSession(), server.clientWithSession()];

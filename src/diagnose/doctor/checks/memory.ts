@@ -1,7 +1,7 @@
 /** Finds swapping, data and heaps that may outgrow the memory, and processes that stand still. */
 import { formatBytes, formatDuration } from "../../../base/index.ts";
 import { LIMITS } from "../../../health/index.ts";
-import { describeRoom } from "../../status/data-room.ts";
+import { describeRoom, stepForRoom } from "../../status/data-room.ts";
 import {
   asAlert,
   error,
@@ -66,7 +66,7 @@ function evaluateServer(server: ServerFacts): Outcome[] {
 function evaluateRoom(server: ServerFacts): Outcome[] {
   const room = server.dataRoom ?? null;
   if (room === null || room.state === "ample") return [];
-  const fix = "Delete nodes, or give the servers more memory";
+  const fix = stepForRoom(room).replace(/^./u, (first) => first.toUpperCase());
   return room.state === "full"
     ? [error(server, `Writes that add data are refused: ${describeRoom(room)}`, fix)]
     : [warning(server, `Writes will soon be refused: ${describeRoom(room)}`, fix)];
