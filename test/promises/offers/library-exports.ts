@@ -17,6 +17,11 @@ const ENTRIES: readonly (readonly [string, string, (version: Version) => boolean
   ["src/testing/index.ts", "testing: ", ({ includes }) => includes(THIRD)],
 ];
 
+const DISPOSALS: Readonly<Record<string, string>> = {
+  GeneratorFunction: "dispose",
+  AsyncGeneratorFunction: "asyncDispose",
+};
+
 export async function observeExports({ version }: Site): Promise<Facts> {
   const read = (file: string): string => readFileSync(join(version.root, file), "utf8");
   const facts: Facts = {};
@@ -44,6 +49,9 @@ export async function observeExports({ version }: Site): Promise<Facts> {
 
 function describeFunction(name: string, value: object, facts: Facts): void {
   facts[name] = "function";
+  // Generators inherit this from Node.js 24 on. On Node.js 22, those of the releases lack it too.
+  const disposal = DISPOSALS[value.constructor.name];
+  if (disposal !== undefined) facts[`${name}#[${disposal}]`] = "method";
   const builtIn = ["length", "name", "prototype", "constructor"];
   const describeMembers = (prefix: string, holder: object | null | undefined): void => {
     const ends: unknown[] = [Object.prototype, Function.prototype, Error.prototype, Error];
