@@ -12,6 +12,7 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
+import { parseVolumeRecord } from "../../src/wire/index.ts";
 import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 import { eventually } from "../support/eventually.ts";
 
@@ -79,7 +80,7 @@ test("older logs beside a new epoch do not win against the member that has the w
   await group.stop(leader);
   // The next regular record is ten seconds away.
   const record = join(group.member(odd).dataFolder, "version-2", "volume.json");
-  const recorded = () => BigInt(JSON.parse(readFileSync(record, "utf8")).committedZxid ?? 0);
+  const recorded = () => parseVolumeRecord(readFileSync(record, "utf8")).committedZxid ?? 0n;
   await eventually("the new epoch is recorded", () => recorded() >= czxid, 4000);
   await group.kill();
   rmSync(logsOf(odd), { recursive: true });

@@ -79,7 +79,7 @@ export interface ServerParts {
   readonly ensemble: EnsembleView;
   readonly clients: ClientSide;
   readonly storage: Pick<Storage, "isDamaged" | "keysInUse" | "stats">;
-  readonly memory: Pick<MemoryGuard, "room">;
+  readonly memory: Pick<MemoryGuard, "room" | "clientBytes">;
   /** Further values for `mntr` and its admin command. */
   readonly metrics: Pick<MetricsService, "metricPairs" | "reset" | "sources">;
 }

@@ -23,7 +23,6 @@ import {
   WireError,
   formatHex,
   makeZxid,
-  runIn,
   zxidEpoch,
 } from "../../wire/index.ts";
 import type { LinkPacket, Run } from "../../wire/index.ts";
@@ -40,7 +39,7 @@ import { HistoryReplacement } from "./history-replacement.ts";
 import { JoinHandshake } from "./join-handshake.ts";
 import { JoinProgress } from "./join-progress.ts";
 import { LeaderDialler } from "./leader-dialler.ts";
-import { LearnerReconfig } from "./learner-reconfig.ts";
+import { LearnerReconfig, splitActivation } from "./learner-reconfig.ts";
 import { PendingProposals } from "./pending-proposals.ts";
 import { isHandOverPacket, receiveHandOver } from "./receive-hand-over.ts";
 import { passOn } from "./session-packets.ts";
@@ -266,9 +265,12 @@ export class Follower implements RoleMachine {
         this.#receiveProposal(packet.run);
         if (this.#endReason === undefined) this.#receiveCommit(packet.zxid);
         break;
-      case PacketType.informAndActivate:
-        this.#receiveInformAndActivate(packet);
+      case PacketType.informAndActivate: {
+        const { designated, run } = splitActivation(packet);
+        this.#receiveProposal(run);
+        if (this.#endReason === undefined) this.#receiveCommit(packet.zxid, designated);
         break;
+      }
       case PacketType.newLeader:
         this.#receiveNewLeader(packet);
         break;
@@ -314,7 +316,7 @@ export class Follower implements RoleMachine {
       this.#end("Unexpected proposal");
       return;
     }
-    if (this.#isInSnapshot(run.last) || this.#endsAtGap(zxidEpoch(run.last))) return;
+    if (this.#isInSnapshot(run.last) || this.#endsAtGap(run.last)) return;
     this.#pending.receive(run);
     // Only a leader in service proposes.
     if (this.#phase === "new-leader") settleHistory(this.#context);
@@ -330,9 +332,8 @@ export class Follower implements RoleMachine {
     return this.#phase === "synchronisation" && this.#replacement.covers(zxid);
   }
 
-  #endsAtGap(epoch: number): boolean {
-    if (this.#phase !== "synchronisation") return false;
-    this.#end(this.#handshake.refuseGap(this.newestZxid, epoch));
+  #endsAtGap(next: bigint): boolean {
+    this.#end(this.#handshake.refuseGap(this.newestZxid, next));
     return this.#endReason !== undefined;
   }
 
@@ -353,23 +354,12 @@ export class Follower implements RoleMachine {
     else this.#end(this.#reconfig.activate(next, designated, this.isServing));
   }
 
-  /** Splits the packet: the designated leader's id comes first, then the transaction. */
-  #receiveInformAndActivate(packet: LinkPacket): void {
-    const { data } = packet;
-    if (data === null || data.length <= 8) {
-      this.#end("INFORMANDACTIVATE without a transaction");
-      return;
-    }
-    this.#receiveProposal(runIn(packet.zxid, data.subarray(8)));
-    if (this.#endReason === undefined) this.#receiveCommit(packet.zxid, data.subarray(0, 8));
-  }
-
   #receiveNewLeader(packet: LinkPacket): void {
     if (this.#phase !== "synchronisation" || packet.zxid !== makeZxid(this.epoch, 0)) {
       this.#end("Unexpected NEWLEADER");
       return;
     }
-    if (this.#endsAtGap(this.epoch)) return;
+    if (this.#endsAtGap(packet.zxid)) return;
     this.#phase = "new-leader";
     this.#reconfig.receiveNewLeader(packet.data);
     adoptIdentity(this.#context, this.#handshake.ensembleId);

@@ -167,12 +167,12 @@ export class JoinHandshake {
   }
 
   /**
-   * Returns the reason if the leader's history goes on to `epoch` after `zxid`, without a committed
+   * Returns the reason if the leader's history goes on with `next` after `zxid`, without a committed
    * transaction that this disk has lost. Most disks may have lost it, and only this one may know.
    */
-  refuseGap(zxid: bigint, epoch: number): string | undefined {
+  refuseGap(zxid: bigint, next: bigint): string | undefined {
     const { lostZxid } = this.#context;
-    if (lostZxid === undefined || epoch <= zxidEpoch(lostZxid)) return undefined;
+    if (lostZxid === undefined || zxidEpoch(next) <= zxidEpoch(lostZxid)) return undefined;
     return this.#refuseCut(zxid, lostZxid);
   }
 

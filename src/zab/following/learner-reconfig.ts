@@ -3,7 +3,8 @@
  * can keep its role (ZooKeeper 3.9 `QuorumPeer.processReconfig`). Its role ends when another server
  * becomes the leader, or when the learner changes from observer to follower or back.
  */
-import { NO_VOTE, zxidCounter } from "../../wire/index.ts";
+import { NO_VOTE, WireError, runIn, zxidCounter } from "../../wire/index.ts";
+import type { LinkPacket, Run } from "../../wire/index.ts";
 import { parseMembership, type Membership } from "../membership.ts";
 import { isObserver, type PeerContext } from "../peer-context.ts";
 
@@ -72,4 +73,16 @@ export class LearnerReconfig {
     outbox.pending.events.push({ kind: "leaving", keepsLeader, reason });
     return undefined;
   }
+}
+
+/**
+ * Splits INFORMANDACTIVATE: the designated leader's id comes first, then the transaction.
+ *
+ * @throws WireError
+ */
+export function splitActivation({ zxid, data }: LinkPacket): { designated: Buffer; run: Run } {
+  if (data === null || data.length <= 8) {
+    throw new WireError("bad-value", "INFORMANDACTIVATE without a transaction");
+  }
+  return { designated: data.subarray(0, 8), run: runIn(zxid, data.subarray(8)) };
 }
