@@ -167,7 +167,7 @@ export class JoinHandshake {
   }
 
   /**
-   * Returns the reason if the leader's history goes on with `next` after `zxid`, without a committed
+   * Returns the reason if the leader's history goes from `zxid` to `next`, without a committed
    * transaction that this disk has lost. Most disks may have lost it, and only this one may know.
    */
   refuseGap(zxid: bigint, next: bigint): string | undefined {
