@@ -23,7 +23,7 @@ describe("A watch", () => {
   let testNumber = 0;
 
   beforeAll(async () => {
-    ensemble = await TestEnsemble.start(3);
+    ensemble = await TestEnsemble.start(3, { maxSessionTimeout: 40_000 });
     leader = await ensemble.whenLed();
     followers = await ensemble.followers();
     admin = await connect(ensemble.connectString([leader]));
@@ -234,7 +234,8 @@ describe("A watch", () => {
       events.push(event);
     };
     const home = followers[0]!;
-    const client = await connect(ensemble.connectString([home]));
+    // The session must outlast the start of a process on a busy machine.
+    const client = await connect(ensemble.connectString([home]), { sessionTimeoutMs: 40_000 });
     const other = await connect(ensemble.connectString([followers[1]!]));
     const [missed, later] = [`${root}/missed`, `${root}/later`];
     await client.sync("/");
@@ -242,7 +243,7 @@ describe("A watch", () => {
     await client.exists(later, { watch: watcher });
     await ensemble.kill(home);
     await other.create(missed);
-    await ensemble.startServer(home);
+    await ensemble.start("ensemble", home);
     await eventually("the missed event", () => events.length === 1);
     await other.create(later);
     await eventually("the later event", () => events.length === 2);
