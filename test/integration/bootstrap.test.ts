@@ -17,10 +17,10 @@ const explicit = {
   "admin.serverPort": 0,
 };
 
-/** Returns the record in which a server describes its own disk. */
+/** Returns a server's record of its disk, without the zxid, which each saves at its own time. */
 function volumeOf(ensemble: TestEnsemble, id: number): Record<string, unknown> {
   const file = path.join(ensemble.member(id).dataFolder, "version-2", "volume.json");
-  return JSON.parse(readFileSync(file, "utf8")) as Record<string, unknown>;
+  return { ...(JSON.parse(readFileSync(file, "utf8")) as object), committedZxid: undefined };
 }
 
 /** Returns why a server is not ready: the messages of the causes, by code. */
