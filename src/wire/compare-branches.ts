@@ -41,6 +41,8 @@ export function isReplaced(own: Standing, leader: Standing): boolean {
   const origin = leader.branch?.origin;
   if (origin === undefined || origin.cause === "alone" || newOrigin(own) !== undefined)
     return false;
+  // An only voter needs no quorum, so it may have taken writes since that decision.
+  if (own.branch?.isAlone === true) return false;
   // The others consent to a recovery by naming its survivor as the only voter.
   if (origin.cause === "recovery" && leader.branch?.isAlone !== true) return false;
   if (own.historyId === undefined) return own.currentEpoch < origin.epoch;

@@ -111,6 +111,20 @@ test("a member that took a write alone stays out also if its record is deleted",
   expect(givenUp(group, 3)).toHaveLength(1);
 });
 
+test("a member that took a write alone does not drop it because its files are damaged", async () => {
+  const group = await startWithData();
+  await runAlone(group, 3, () => write(group, [3], "/alone"));
+  const home = homeOf(group, 3);
+  for (const name of readdirSync(home)) {
+    if (name.startsWith("snapshot.")) writeFileSync(path.join(home, name), "damaged");
+  }
+  await group.startServer(3);
+  expect(await group.process(3).exited).toBe("exit code 1");
+  expect(group.logText(3)).toContain("'ensemble rejoin zoo.cfg --accept-data-loss'");
+  await rejoin(group, 3);
+  expect(await nodesOn(group, 3)).toEqual(["before"]);
+});
+
 test("a recovery from the odd member takes the others along, with their data set aside", async () => {
   const group = await startWithData();
   await runAlone(group, 3, () => write(group, [3], "/alone"));

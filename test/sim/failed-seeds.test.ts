@@ -61,6 +61,9 @@ const MISTAKES: readonly Row[] = [
   [141, "an incomplete disk forgot what it knew to be committed"],
   [279, "a disk that ran alone and lost its record won an election"],
   [332, "false alarm: the administrator did not know a warning"],
+  [305, "a server that still ran alone gave way to a restore of its history"],
+  [375, "false alarm: the administrator did not follow the advice of a restore"],
+  [399, "status advised only an undo, for which the other voters had no files"],
 ];
 
 const CORE: readonly Row[] = [

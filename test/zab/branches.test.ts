@@ -126,6 +126,11 @@ describe("a server of the former history", () => {
     expect(hearLeader(peer, begun, 2).disk).toContainEqual(expect.stringMatching(/^discard/u));
   });
 
+  test("does not give way if it was an only voter, which may have taken writes since", () => {
+    const peer = hearLeader(peerWith({ ...alone, historyId: "old" }), begun, 2);
+    expect([peer.peer.rejection?.code, peer.disk]).toEqual(["other-branch", []]);
+  });
+
   test("does not give way to a restore that has not named it", () => {
     const peer = hearLeader(peerWith({ ...old, historyId: "other" }), begun, 2);
     expect([peer.peer.rejection?.code, peer.disk]).toEqual(["other-branch", []]);

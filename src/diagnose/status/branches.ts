@@ -95,15 +95,14 @@ function groupByHistory(odd: ReadonlyMap<Probe, string>): Side[] {
 
 function stepToKeep({ who: [first = ""], standing }: Side): string {
   const origin = standing === null ? undefined : newOrigin(standing);
-  if (origin === undefined || origin.key === UNRECORDED_KEY) {
-    return `stop all servers, run '${RECOVER}' on ${first}, and follow its steps`;
-  }
+  const recover = `stop all servers, run '${RECOVER}' on ${first}, and follow its steps`;
+  if (origin === undefined || origin.key === UNRECORDED_KEY) return recover;
   const restore =
     origin.cause === "undo"
       ? "the 'To undo it' command that the restore has printed there"
       : `'ensemble restore ARCHIVE --zxid ${formatHex(origin.zxid)} --into zoo.cfg' ` +
         "with the same archive";
-  return `stop the other voters, run ${restore} on each, and start them`;
+  return `stop the other voters, run ${restore} on each, and start them; failing that, ${recover}`;
 }
 
 /** Says what `own` has beyond `other`. */

@@ -80,12 +80,24 @@ export async function loadStateOrQuarantine(
   } catch (error) {
     if (!isDamage(error)) throw error;
     if (!options.othersHaveIt) throw storage.isQuarantined ? error : withInstructions(error);
+    if (await mayHaveOwnWrites(storage)) throw withInstructions(error, GIVE_UP);
     await storage.quarantine(error);
     return loadState(storage, options);
   }
 }
 
-function withInstructions(error: StorageError): StorageError {
+const GIVE_UP =
+  "This server may have run alone. If its writes since then may be lost, run " +
+  "'ensemble rejoin zoo.cfg --accept-data-loss' instead, and start it again.";
+
+/** Other servers lack the writes of an only voter. A disk without its record may have been one. */
+async function mayHaveOwnWrites(storage: Storage): Promise<boolean> {
+  const volume = await storage.readVolume();
+  if (volume === null) return storage.hasLogNote();
+  return volume.branch?.isAlone === true && volume.givesWay !== true;
+}
+
+function withInstructions(error: StorageError, ...more: string[]): StorageError {
   const { code, file = "", offset, message } = error;
   const lines = [
     message,
@@ -103,7 +115,7 @@ function withInstructions(error: StorageError): StorageError {
       "3. Put a backup of the folder in place, or remove the file if you can do without it.",
     );
   }
-  return new StorageError(code, lines.join("\n"), {
+  return new StorageError(code, [...lines, ...more].join("\n"), {
     file,
     ...(offset === undefined ? {} : { offset }),
     cause: error,

@@ -112,11 +112,11 @@ function takeStep(site: Site, status: Status): void {
 }
 
 function rejoin({ site, status, text, named }: Advised): boolean {
-  const leader = site.member(status.leader ?? 0);
+  const leader = status.leader === null ? undefined : site.member(status.leader);
   const done = named.map((member) => {
     member.hold();
     const isDone = site.commands.rejoin(member, leader);
-    if (text.includes("give it the leader's server.N lines")) member.configure(leader.lines);
+    if (text.includes("give it the leader's server.N lines")) member.configure(leader!.lines);
     member.release();
     return isDone;
   });
@@ -135,7 +135,8 @@ function recover({ site, named: [survivor] }: Advised): boolean {
   return isDone;
 }
 
-function restore({ site, text }: Advised): boolean {
+function restore(advised: Advised): boolean {
+  const { site, text } = advised;
   const sids = text.slice(0, text.indexOf("), a restore to ")).matchAll(/10\.0\.0\.(\d):/gu);
   const kept = Array.from(sids, ([, sid = ""]) => site.member(sid));
   const moment = kept[0]?.facts.restored?.moment;
@@ -147,14 +148,19 @@ function restore({ site, text }: Advised): boolean {
       : site.commands.restore(member, moment);
   });
   for (const member of others) member.release();
-  return done.includes(true);
+  if (done.includes(true)) return true;
+  return text.includes("failing that") && recover({ ...advised, named: advised.named.slice(-1) });
 }
 
 function restoreBackup({ site }: Advised): boolean {
   const { stage, members, commands, backups } = site;
   for (const member of members) member.hold();
-  const isDone = stage.some(backups).some(({ image }) => {
-    return members.every((member) => commands.restore(member, { backup: image, zxid: undefined }));
+  // The command advises this flag for a backup without a log.
+  const isDone = [false, true].some((isSnapshotOnly) => {
+    return stage.some(backups).some(({ image: backup }) => {
+      const moment = { backup, zxid: undefined, isSnapshotOnly };
+      return members.every((member) => commands.restore(member, moment));
+    });
   });
   for (const member of members) member.release();
   return isDone;
@@ -203,6 +209,7 @@ function removeQuarantine(advised: Advised): boolean {
 function start(advised: Advised): boolean {
   const { message } = advised.named[0]?.refusal ?? {};
   if (message === undefined) return restart(advised);
+  if (message.includes("'ensemble rejoin zoo.cfg --accept-data-loss'")) return rejoin(advised);
   if (/no other server/iu.test(message))
     return correctLines({ ...advised, status: { ...advised.status, leader: null } });
   // Nobody knows whether the logs are complete.

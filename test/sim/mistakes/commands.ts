@@ -49,11 +49,11 @@ export class Commands {
   }
 
   /** @param leader the server whose data the person means to keep. */
-  rejoin(member: Member, leader: Member): boolean {
+  rejoin(member: Member, leader: Member | undefined): boolean {
     const logger = this.#stage.loggerOf(member.sid);
     if (!this.#run(member, "rejoin", () => rejoinServer(configFile, true, logger))) return false;
-    const [own, kept] = [member.writesOnDisk("in use"), leader.writesOnDisk("in use")];
-    this.#ledger.consent((path) => own.has(path) && !kept.has(path));
+    const [own, kept] = [member.writesOnDisk("in use"), leader?.writesOnDisk("in use")];
+    this.#ledger.consent((path) => own.has(path) && kept?.has(path) !== true);
     return true;
   }
 
@@ -64,7 +64,8 @@ export class Commands {
     const request = `${source} ${moment?.backup.takenAtMs} ${zxid}`;
     const restored = { name: "", writes: new Set<string>(), moment };
     const read = async (): ReturnType<typeof readServerForRestore> => {
-      const input = await readServerForRestore({ source, target, keys: noKeys });
+      const { isSnapshotOnly } = moment ?? {};
+      const input = await readServerForRestore({ source, target, keys: noKeys, isSnapshotOnly });
       restored.writes = writesOf(input.tree);
       restored.name = input.isUndo
         ? `undo ${input.historyId}`

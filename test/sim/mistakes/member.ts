@@ -17,6 +17,7 @@ export interface Moment {
   readonly backup: Image;
   /** Undefined for its end. */
   readonly zxid: bigint | undefined;
+  readonly isSnapshotOnly?: boolean;
 }
 
 /** What the simulation knows about a disk. It moves with the files. */
