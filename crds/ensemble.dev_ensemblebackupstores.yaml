@@ -140,6 +140,133 @@ spec:
                 podTemplate:
                   type: object
                   properties:
+                    labels:
+                      type: object
+                      maxProperties: 64
+                      description: Labels of the pods.
+                      x-kubernetes-validations:
+                        - rule: >-
+                            self.all(k, !k.startsWith('ensemble.dev/') && !(k in
+                            ['app.kubernetes.io/name', 'app.kubernetes.io/instance',
+                            'app.kubernetes.io/component', 'app.kubernetes.io/managed-by']))
+                          message: >-
+                            Expected no key that begins with 'ensemble.dev/', and not name,
+                            instance, component or managed-by of 'app.kubernetes.io/', because the
+                            operator sets those
+                      additionalProperties:
+                        type: string
+                        maxLength: 63
+                    annotations:
+                      type: object
+                      maxProperties: 64
+                      description: Annotations of the pods.
+                      x-kubernetes-validations:
+                        - rule: >-
+                            self.all(k, !k.startsWith('ensemble.dev/') && !(k in
+                            ['app.kubernetes.io/name', 'app.kubernetes.io/instance',
+                            'app.kubernetes.io/component', 'app.kubernetes.io/managed-by']))
+                          message: >-
+                            Expected no key that begins with 'ensemble.dev/', and not name,
+                            instance, component or managed-by of 'app.kubernetes.io/', because the
+                            operator sets those
+                      additionalProperties:
+                        type: string
+                        maxLength: 4096
+                    imagePullSecrets:
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          name:
+                            type: string
+                            maxLength: 253
+                            description: Name of the pull secret.
+                            pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                        required:
+                          - name
+                        description: A Secret.
+                      maxItems: 16
+                      description: Secrets for pulling the image.
+                      x-kubernetes-list-type: atomic
+                    nodeSelector:
+                      type: object
+                      maxProperties: 64
+                      description: Labels that nodes need to run the pods.
+                      additionalProperties:
+                        type: string
+                        maxLength: 63
+                    tolerations:
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          key:
+                            type: string
+                            maxLength: 253
+                            minLength: 1
+                            description: >-
+                              The taint's key. Unless set, every key matches, and operator is
+                              Exists.
+                          operator:
+                            enum:
+                              - Exists
+                              - Equal
+                            type: string
+                            description: How to compare the value; Equal unless set.
+                          value:
+                            type: string
+                            maxLength: 63
+                            minLength: 1
+                            description: The taint's value.
+                          effect:
+                            enum:
+                              - NoSchedule
+                              - PreferNoSchedule
+                              - NoExecute
+                            type: string
+                            description: The taint's effect; every effect unless set.
+                          tolerationSeconds:
+                            type: integer
+                            minimum: 0
+                            maximum: 2147483647
+                            description: How long to tolerate NoExecute, in seconds; without limit unless set.
+                            format: int32
+                        description: A toleration, as in a pod.
+                      maxItems: 32
+                      description: Tolerations of the pods.
+                      x-kubernetes-list-type: atomic
+                    nodeAffinity:
+                      description: Affinity to nodes, as in a pod.
+                      type: object
+                      x-kubernetes-preserve-unknown-fields: true
+                    priorityClassName:
+                      type: string
+                      maxLength: 253
+                      description: The priority class of the pods.
+                      pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                    runAsUser:
+                      type: integer
+                      minimum: 1
+                      maximum: 2147483647
+                      description: The user of the process.
+                      format: int32
+                    runAsGroup:
+                      type: integer
+                      minimum: 1
+                      maximum: 2147483647
+                      description: The group of the process.
+                      format: int32
+                    fsGroup:
+                      type: integer
+                      minimum: 1
+                      maximum: 2147483647
+                      description: The group that owns the volumes.
+                      format: int32
+                    userFromCluster:
+                      type: boolean
+                      description: >-
+                        Whether pods name none of these three, so that the cluster chooses them, as
+                        OpenShift does.
                     env:
                       type: array
                       items:
@@ -259,8 +386,47 @@ spec:
                       description: Where these volumes are mounted.
                       x-kubernetes-list-type: atomic
                   description: >-
-                    Additions to the pods that use the store, such as a proxy or the CA of a
-                    service.
+                    Settings of the pods that use the store. Labels, annotations and pull Secrets
+                    are added to those of the Ensemble; placement and ids replace its own.
+                commonMetadata:
+                  type: object
+                  properties:
+                    labels:
+                      type: object
+                      maxProperties: 64
+                      description: Labels of these objects.
+                      x-kubernetes-validations:
+                        - rule: >-
+                            self.all(k, !k.startsWith('ensemble.dev/') && !(k in
+                            ['app.kubernetes.io/name', 'app.kubernetes.io/instance',
+                            'app.kubernetes.io/component', 'app.kubernetes.io/managed-by']))
+                          message: >-
+                            Expected no key that begins with 'ensemble.dev/', and not name,
+                            instance, component or managed-by of 'app.kubernetes.io/', because the
+                            operator sets those
+                      additionalProperties:
+                        type: string
+                        maxLength: 63
+                    annotations:
+                      type: object
+                      maxProperties: 64
+                      description: Annotations of these objects.
+                      x-kubernetes-validations:
+                        - rule: >-
+                            self.all(k, !k.startsWith('ensemble.dev/') && !(k in
+                            ['app.kubernetes.io/name', 'app.kubernetes.io/instance',
+                            'app.kubernetes.io/component', 'app.kubernetes.io/managed-by']))
+                          message: >-
+                            Expected no key that begins with 'ensemble.dev/', and not name,
+                            instance, component or managed-by of 'app.kubernetes.io/', because the
+                            operator sets those
+                      additionalProperties:
+                        type: string
+                        maxLength: 4096
+                  description: >-
+                    Labels and annotations for all objects that the operator makes, also claims and
+                    the objects of backups. A change restarts nothing. Pods get theirs from
+                    podTemplate.
                 recipients:
                   type: array
                   items:
@@ -377,11 +543,15 @@ spec:
                       - type
                       - status
                   maxItems: 8
-                  description: The phase as a condition, for `kubectl wait`.
+                  description: >-
+                    The phase as a condition, for `kubectl wait`; Ready and Stalled for GitOps
+                    tools.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type
               description: The observed state.
+              default:
+                observedGeneration: -1
           x-kubernetes-validations:
             - rule: size(self.metadata.name) <= 50
               message: Expected metadata.name to have at most 50 characters

@@ -32,6 +32,9 @@ rbac:
   podAliases: true
   # With watchNamespaces: also let it read Nodes, to see zones and to replace members on lost nodes.
   nodes: false
+  # With watchNamespaces: also let it change PersistentVolumes, to keep the volume of a member that
+  # it replaces until the new one has all data.
+  volumes: false
 
 serviceAccount:
   create: true

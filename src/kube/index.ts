@@ -1,5 +1,6 @@
 /** Public API of `kube/`: access to a cluster, and the runtime of a controller. */
 export { readClusterDomain } from "./cluster-domain.ts";
+export { ControllerBase, type ControllerDependencies } from "./controller-base.ts";
 export { EventRecorder, type EventNote } from "./event-recorder.ts";
 export { findLivenessProblems, findReadinessProblems } from "./health.ts";
 export { findKubeAccess, type KubeAccess } from "./kube-access.ts";
@@ -13,19 +14,25 @@ export { LeaderElection, type LeaderElectionOptions } from "./leader-election.ts
 export { LEASE, parseLease } from "./lease-record.ts";
 export { ObjectCache, type CachedType } from "./object-cache.ts";
 export { ObservedLease } from "./observed-lease.ts";
+export { conditionOf, containerOf, isPodReady, nodeNameOf, podSpecOf, statusOf } from "./pod.ts";
+export { templateOf, unscheduledOf } from "./pod.ts";
+export type { Container, Explained, PodSpec, PodStatus } from "./pod.ts";
 export { Reflector } from "./reflector.ts";
 export {
   BUDGET,
   CLAIM,
   CONFIG_MAP,
+  DEPLOYMENT,
   ENDPOINT_SLICE,
   EVENT,
+  JOB,
   NETWORK_POLICY,
   NODE,
   POD,
   SECRET,
   SERVICE,
   STATEFUL_SET,
+  VOLUME,
   typeOf,
 } from "./resource-types.ts";
 export { RuntimeMetrics } from "./runtime-metrics.ts";

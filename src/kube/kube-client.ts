@@ -13,6 +13,7 @@ import { KubeError, errorOfResponse } from "./kube-error.ts";
 import { collectionPath, objectPath, parseObject } from "./kube-object.ts";
 import type { KubeObject, Manifest, ObjectName, ResourceType } from "./kube-object.ts";
 import {
+  joinFields,
   parsePage,
   ownersOfFields,
   parseEvent,
@@ -159,16 +160,18 @@ export class KubeClient {
     const value = [{ op: "test", path: "/metadata/uid", value: name.uid }];
     const body = { contentType: "application/json-patch+json", value };
     const owners = ownersOfFields(await this.#call("PATCH", objectPath(type, name), body));
-    const index = owners.findIndex(
-      ({ manager, operation, subresource = "" }) =>
-        manager === fieldManager && operation === "Update" && subresource === "",
+    const [created, applied] = ["Update", "Apply"].map((wanted) =>
+      owners.find(
+        ({ manager, operation, subresource = "" }) =>
+          manager === fieldManager && operation === wanted && subresource === "",
+      ),
     );
-    if (index < 0) return;
-    const path = `/metadata/managedFields/${index}`;
+    if (created === undefined) return;
+    const joined = { ...(joinFields(created, applied) as object), operation: "Apply" };
+    const others = owners.filter((owner) => owner !== created && owner !== applied);
     await this.patch(type, name, [
-      { op: "test", path: `${path}/manager`, value: fieldManager },
-      { op: "test", path: `${path}/operation`, value: "Update" },
-      { op: "replace", path: `${path}/operation`, value: "Apply" },
+      { op: "test", path: "/metadata/managedFields", value: owners },
+      { op: "replace", path: "/metadata/managedFields", value: [joined, ...others] },
     ]);
   }
 

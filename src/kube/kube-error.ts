@@ -56,6 +56,8 @@ export interface KubeErrorDetails {
   readonly status?: number;
   /** The `reason` of the `Status` object, such as `AlreadyExists`. */
   readonly reason?: string;
+  /** The name of the object that the `Status` is about. */
+  readonly about?: string;
   /** How long the server asks the client to wait. */
   readonly retryAfterMs?: number;
   /** The server's own message. */
@@ -68,6 +70,7 @@ export class KubeError extends CodedError<KubeErrorCode> {
   override readonly name = "KubeError";
   readonly status: number | undefined;
   readonly reason: string | undefined;
+  readonly about: string | undefined;
   readonly retryAfterMs: number | undefined;
   /** The server's message, without the call that it answers. */
   readonly said: string;
@@ -76,6 +79,7 @@ export class KubeError extends CodedError<KubeErrorCode> {
     super(code, message, { cause: details.cause });
     this.status = details.status;
     this.reason = details.reason;
+    this.about = details.about;
     this.retryAfterMs = details.retryAfterMs;
     this.said = details.said ?? message;
   }
@@ -83,6 +87,11 @@ export class KubeError extends CodedError<KubeErrorCode> {
   /** Whether the same call may succeed later even if nobody changes anything. */
   get retriable(): boolean {
     return RETRIABLE.has(this.code);
+  }
+
+  /** Whether rights, a quota or a policy forbid the call, or its object is invalid. */
+  get isRefusal(): boolean {
+    return this.code === "FORBIDDEN" || this.code === "INVALID";
   }
 
   /**
@@ -110,6 +119,7 @@ export function errorOfResponse(
     status,
     said,
     ...(parsed.reason === undefined ? {} : { reason: parsed.reason }),
+    ...(typeof parsed.about === "string" ? { about: parsed.about } : {}),
     ...(seconds === undefined ? {} : { retryAfterMs: seconds * 1000 }),
   });
 }
@@ -148,6 +158,7 @@ function codeOf(status: number, reason: string | undefined): KubeErrorCode {
 interface ParsedStatus {
   readonly reason?: string;
   readonly message?: string;
+  readonly about?: unknown;
   readonly retryAfterSeconds?: unknown;
   /** Set if the causes are more exact than the status. */
   readonly code?: KubeErrorCode;
@@ -167,6 +178,7 @@ function parseStatus(body: string): ParsedStatus {
     ...(typeof reason === "string" ? { reason } : {}),
     ...(typeof message === "string" ? { message } : {}),
     ...(isRecord(details) ? { retryAfterSeconds: details["retryAfterSeconds"] } : {}),
+    ...(isRecord(details) ? { about: details["name"] } : {}),
     ...(isRecord(details) ? codeOfCauses(details["causes"]) : {}),
   };
 }

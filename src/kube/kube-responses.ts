@@ -1,5 +1,6 @@
 /** Reads and checks the responses of the API server. */
 import type { IncomingMessage } from "node:http";
+import { isRecord } from "../base/index.ts";
 import { KubeError } from "./kube-error.ts";
 
 const RESPONSE_BYTES_MAX = 256 * 1024 * 1024;
@@ -34,6 +35,13 @@ interface FieldOwner {
 export function ownersOfFields(object: unknown): readonly FieldOwner[] {
   const { metadata } = object as { metadata?: { managedFields?: readonly FieldOwner[] } };
   return metadata?.managedFields ?? [];
+}
+
+/** Returns the union of two trees of owned fields. */
+export function joinFields(left: unknown, right: unknown): unknown {
+  if (!isRecord(left) || !isRecord(right)) return left ?? right;
+  const keys = Object.keys({ ...left, ...right });
+  return Object.fromEntries(keys.map((key) => [key, joinFields(left[key], right[key])]));
 }
 
 export function parseEvent(line: unknown): WatchEvent {

@@ -35,7 +35,7 @@ export interface LeaderElectionDependencies {
 export interface LeaderElectionOptions {
   readonly lease: Required<ObjectName>;
   /** Annotations of the lease while this process holds it. @default none */
-  readonly annotations?: Readonly<Record<string, string>>;
+  readonly annotations?: () => Readonly<Record<string, string>>;
   /**
    * The lease by which the operator of the first build of 0.1.0 led the same objects. If a holder
    * that matches `isHeldBy` has it, it must have ended first.
@@ -167,7 +167,8 @@ export class LeaderElection {
   /** Takes or renews the lease, if it is still as observed. */
   async #write(observed: LeaseSeen | undefined): Promise<void> {
     const { client, timers } = this.#dependencies;
-    const { lease: name, identity, annotations = {} } = this.#options;
+    const { lease: name, identity } = this.#options;
+    const annotations = this.#options.annotations?.() ?? {};
     const now = formatMicroTime(timers.wallMs());
     const record = observed?.record;
     const isOurs = record?.holder === identity;

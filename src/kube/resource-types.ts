@@ -3,11 +3,17 @@ import type { ResourceType } from "./kube-object.ts";
 
 export const STATEFUL_SET = typeOf("apps", "v1", "StatefulSet");
 
+export const DEPLOYMENT = typeOf("apps", "v1", "Deployment");
+
+export const JOB = typeOf("batch", "v1", "Job");
+
 export const POD = typeOf("", "v1", "Pod");
 
 export const NODE = typeOf("", "v1", "Node");
 
 export const CLAIM = typeOf("", "v1", "PersistentVolumeClaim");
+
+export const VOLUME = typeOf("", "v1", "PersistentVolume");
 
 export const CONFIG_MAP = typeOf("", "v1", "ConfigMap");
 

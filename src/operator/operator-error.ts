@@ -21,6 +21,8 @@ export type OperatorErrorCode =
   | "MEMBERS_REFUSED"
   /** The API server does not let a volume grow. */
   | "GROWTH_REFUSED"
+  /** The API server refuses an object without which nothing can be done. */
+  | "OBJECT_REFUSED"
   /** Somebody else's object has a name that the operator needs. */
   | "NAME_TAKEN"
   /** This operator is no longer allowed to act. */

@@ -18,6 +18,8 @@ import type { KubeAccess, LeaderElectionOptions } from "../kube/index.ts";
 import { TextServer, probePage, type TextPages } from "../system/http/index.ts";
 import { systemTimers } from "../system/index.ts";
 import { BackupController } from "./backup/index.ts";
+import { BACKUP, RESTORE, SCHEDULE, STORE } from "./backup/resources.ts";
+import { FIELDS_IN_USE, listFieldsInUse } from "./fields-in-use.ts";
 import type { MemberAccess } from "./members/member-access.ts";
 import { ENSEMBLE } from "./objects/resources.ts";
 import { OperatorError } from "./operator-error.ts";
@@ -123,7 +125,7 @@ export class OperatorProcess {
             },
             {
               lease: { namespace: leaseNamespace, name: leaseName },
-              annotations: { [NAMESPACES]: namespaces.join(",") },
+              annotations: () => ({ [NAMESPACES]: namespaces.join(","), ...this.#fieldsInUse() }),
               ...(leaseName === FORMER_LEASE_NAME
                 ? {}
                 : { predecessor: predecessorOf(leaseNamespace, leaseName) }),
@@ -176,6 +178,14 @@ export class OperatorProcess {
   #startWork(): void {
     this.#controller.startWork();
     this.#backups.startWork();
+  }
+
+  /** Says nothing before the cache is complete, so that the last leader's list stays. */
+  #fieldsInUse(): Record<string, string> {
+    if (!this.#controller.cache.hasSynced) return {};
+    const backups = [STORE, SCHEDULE, BACKUP, RESTORE].map((type) => this.#backups.cache.all(type));
+    const objects = [this.#controller.cache.all(ENSEMBLE), ...backups].flat();
+    return { [FIELDS_IN_USE]: listFieldsInUse(objects) };
   }
 
   #addServers(): void {

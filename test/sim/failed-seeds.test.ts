@@ -82,6 +82,7 @@ const ARCHIVES: readonly Row[] = [
 ];
 
 const OPERATOR: readonly (readonly [...Row, reaches?: Reaches])[] = [
+  [240, "a pod that had fenced itself counted as one that is being replaced"],
   [3701, "claims were not marked while a roll was stuck"],
   [3992, "claims were not marked while a roll was stuck"],
   [9468, "a dead imported server kept the ensemble from shrinking"],

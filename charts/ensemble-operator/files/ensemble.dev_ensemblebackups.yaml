@@ -149,11 +149,15 @@ spec:
                       - type
                       - status
                   maxItems: 8
-                  description: The phase as a condition, for `kubectl wait`.
+                  description: >-
+                    The phase as a condition, for `kubectl wait`; Ready and Stalled for GitOps
+                    tools.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type
               description: The observed state.
+              default:
+                observedGeneration: -1
           x-kubernetes-validations:
             - rule: size(self.metadata.name) <= 50
               message: Expected metadata.name to have at most 50 characters

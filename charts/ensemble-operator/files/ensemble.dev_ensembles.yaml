@@ -259,14 +259,16 @@ spec:
                       type: object
                       maxProperties: 64
                       description: Labels of the pods.
-                      default: {}
                       x-kubernetes-validations:
                         - rule: >-
-                            self.all(k, !k.startsWith('ensemble.dev/') &&
-                            !k.startsWith('app.kubernetes.io/'))
+                            self.all(k, !k.startsWith('ensemble.dev/') && !(k in
+                            ['app.kubernetes.io/name', 'app.kubernetes.io/instance',
+                            'app.kubernetes.io/component', 'app.kubernetes.io/managed-by']))
                           message: >-
-                            Expected no key that begins with 'ensemble.dev/' or
-                            'app.kubernetes.io/', because the operator sets those
+                            Expected no key that begins with 'ensemble.dev/', and not name,
+                            instance, component or managed-by of 'app.kubernetes.io/', because the
+                            operator sets those
+                      default: {}
                       additionalProperties:
                         type: string
                         maxLength: 63
@@ -274,14 +276,16 @@ spec:
                       type: object
                       maxProperties: 64
                       description: Annotations of the pods.
-                      default: {}
                       x-kubernetes-validations:
                         - rule: >-
-                            self.all(k, !k.startsWith('ensemble.dev/') &&
-                            !k.startsWith('app.kubernetes.io/'))
+                            self.all(k, !k.startsWith('ensemble.dev/') && !(k in
+                            ['app.kubernetes.io/name', 'app.kubernetes.io/instance',
+                            'app.kubernetes.io/component', 'app.kubernetes.io/managed-by']))
                           message: >-
-                            Expected no key that begins with 'ensemble.dev/' or
-                            'app.kubernetes.io/', because the operator sets those
+                            Expected no key that begins with 'ensemble.dev/', and not name,
+                            instance, component or managed-by of 'app.kubernetes.io/', because the
+                            operator sets those
+                      default: {}
                       additionalProperties:
                         type: string
                         maxLength: 4096
@@ -400,6 +404,11 @@ spec:
                       description: The group that owns the volumes.
                       format: int32
                       default: 1000
+                    userFromCluster:
+                      type: boolean
+                      description: >-
+                        Whether pods name none of these three, so that the cluster chooses them, as
+                        OpenShift does.
                     env:
                       type: array
                       items:
@@ -520,6 +529,45 @@ spec:
                       x-kubernetes-list-type: atomic
                   description: Additional fields of the members' pods.
                   default: {}
+                commonMetadata:
+                  type: object
+                  properties:
+                    labels:
+                      type: object
+                      maxProperties: 64
+                      description: Labels of these objects.
+                      x-kubernetes-validations:
+                        - rule: >-
+                            self.all(k, !k.startsWith('ensemble.dev/') && !(k in
+                            ['app.kubernetes.io/name', 'app.kubernetes.io/instance',
+                            'app.kubernetes.io/component', 'app.kubernetes.io/managed-by']))
+                          message: >-
+                            Expected no key that begins with 'ensemble.dev/', and not name,
+                            instance, component or managed-by of 'app.kubernetes.io/', because the
+                            operator sets those
+                      additionalProperties:
+                        type: string
+                        maxLength: 63
+                    annotations:
+                      type: object
+                      maxProperties: 64
+                      description: Annotations of these objects.
+                      x-kubernetes-validations:
+                        - rule: >-
+                            self.all(k, !k.startsWith('ensemble.dev/') && !(k in
+                            ['app.kubernetes.io/name', 'app.kubernetes.io/instance',
+                            'app.kubernetes.io/component', 'app.kubernetes.io/managed-by']))
+                          message: >-
+                            Expected no key that begins with 'ensemble.dev/', and not name,
+                            instance, component or managed-by of 'app.kubernetes.io/', because the
+                            operator sets those
+                      additionalProperties:
+                        type: string
+                        maxLength: 4096
+                  description: >-
+                    Labels and annotations for all objects that the operator makes, also claims and
+                    the objects of backups. A change restarts nothing. Pods get theirs from
+                    podTemplate.
                 placement:
                   type: object
                   properties:
@@ -540,6 +588,11 @@ spec:
                       maximum: 604800
                       description: Seconds for which a node must be lost before that; 600 unless set.
                       format: int32
+                    allowMajorityInOnePlace:
+                      type: boolean
+                      description: >-
+                        Whether a lost voter may be replaced on a node or in a zone that the quorum
+                        then depends on. Unless set, it waits for other room.
                   description: Members, and the nodes that they run on.
                 service:
                   type: object

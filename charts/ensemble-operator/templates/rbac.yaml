@@ -72,7 +72,7 @@
 - apiGroups: [apps]
   resources: [deployments]
   verbs: [list, watch, create, patch, delete]
-# "delete" is for a Job whose node is lost: it begins again.
+# "delete" is for a Job whose node is lost: it begins again. Jobs also find room for members.
 - apiGroups: [batch]
   resources: [jobs]
   verbs: [list, watch, create, delete]
@@ -112,6 +112,13 @@
   verbs: [get]
 {{- end -}}
 
+{{- define "operator.volumes" -}}
+# Keep the volume of a member that is replaced, until the new one has all data.
+- apiGroups: [""]
+  resources: [persistentvolumes]
+  verbs: [get, list, patch]
+{{- end -}}
+
 {{- if .Values.rbac.create }}
 {{- $subject := dict "kind" "ServiceAccount" "name" (include "operator.serviceAccount" .) "namespace" .Release.Namespace }}
 {{- $labels := include "operator.labels" . }}
@@ -127,6 +134,7 @@ rules:
 {{ include "operator.rules" . }}
 {{ include "operator.otherLeases" . }}
 {{ include "operator.nodes" . }}
+{{ include "operator.volumes" . }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
@@ -156,6 +164,9 @@ rules:
 {{ include "operator.otherLeases" . }}
 {{- if .Values.rbac.nodes }}
 {{ include "operator.nodes" . }}
+{{- end }}
+{{- if .Values.rbac.volumes }}
+{{ include "operator.volumes" . }}
 {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1

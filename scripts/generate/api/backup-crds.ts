@@ -65,7 +65,8 @@ function buildSchema({ description, spec, status }: BackupKind): Record<string, 
       kind: { type: "string", description: "The kind of this object." },
       metadata: { type: "object" },
       spec: toStructuralSchema(toJsonSchema(spec)),
-      status: toStructuralSchema(toJsonSchema(status)),
+      // Without a generation, Flux takes a new object for ready.
+      status: { ...toStructuralSchema(toJsonSchema(status)), default: { observedGeneration: -1 } },
     },
     "x-kubernetes-validations": [NAME_RULE],
   };

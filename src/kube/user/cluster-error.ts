@@ -1,7 +1,9 @@
 /** Turns a failed call to Kubernetes into a sentence that says what is missing. */
 import { EnsembleError } from "../../base/index.ts";
+import type { KubeClient } from "../kube-client.ts";
 import { KubeError } from "../kube-error.ts";
 import type { ResourceType } from "../kube-object.ts";
+import { typeOf } from "../resource-types.ts";
 
 /** A call, in the words of `kubectl auth can-i`. */
 export interface Call {
@@ -13,17 +15,32 @@ export interface Call {
   readonly namespace?: string | undefined;
 }
 
+const ACCESS_REVIEW = typeOf("authorization.k8s.io", "v1", "SelfSubjectAccessReview");
+
+/** Quotas and admission policies answer a change with 403, too. So the API server is asked. */
+async function lacksRight(call: Call, client: KubeClient): Promise<boolean> {
+  const { verb, type, subresource, name, namespace } = call;
+  if (subresource !== undefined || verb === "get" || verb === "list") return true;
+  const resourceAttributes = { verb, group: type.group, resource: type.plural, name, namespace };
+  const answer = await client.review(ACCESS_REVIEW, { resourceAttributes }).catch(() => ({}));
+  return (answer as { readonly allowed?: boolean }).allowed === false;
+}
+
 /** Returns an `EnsembleError` for a `KubeError`, and any other error as it is. */
-export function explainFailure(error: unknown, call: Call, server: string): unknown {
+export async function explainFailure(
+  error: unknown,
+  call: Call,
+  { server, client }: { readonly server: string; readonly client: KubeClient },
+): Promise<unknown> {
   if (!(error instanceof KubeError)) return error;
   const { verb, type, subresource, name, namespace } = call;
   const group = type.group === "" ? "" : `.${type.group}`;
   const resource = `${type.plural}${group}${subresource === undefined ? "" : `/${subresource}`}`;
   const place = namespace === undefined ? "" : ` in the namespace ${namespace}`;
   const options = { cause: error };
-  // Quotas and admission policies answer with 403, too.
-  if (error.code === "FORBIDDEN" && (subresource !== undefined || / cannot /u.test(error.said))) {
-    const message = `You lack the right to ${verb} ${resource}${place}`;
+  if (error.code === "FORBIDDEN" && (await lacksRight(call, client))) {
+    const more = subresource === "portforward" ? " (from Kubernetes 1.35 on, also to create)" : "";
+    const message = `You lack the right to ${verb} ${resource}${place}${more}`;
     return new EnsembleError("notAllowed", message, options);
   }
   switch (error.code) {
@@ -39,8 +56,8 @@ export function explainFailure(error: unknown, call: Call, server: string): unkn
       return new EnsembleError("notServing", message, options);
     }
     case "NOT_FOUND": {
-      // For an unknown kind, the answer is a plain text without a reason.
-      const isKindMissing = verb === "list" || (name !== undefined && !error.said.includes(name));
+      // For an unknown kind, the answer names no object.
+      const isKindMissing = verb === "list" || (name !== undefined && error.about === undefined);
       const message = isKindMissing
         ? `The cluster at ${server} does not know ${resource}: install the operator with its CRDs`
         : `There is no ${type.kind} '${name ?? ""}'${place}`;

@@ -127,7 +127,8 @@ export class Cluster {
       return await work;
     } catch (error) {
       const server = this.config.getCurrentCluster()?.server ?? "";
-      throw explainFailure(error, { namespace: this.namespace, ...call }, server);
+      const place = { server, client: this.#client };
+      throw await explainFailure(error, { namespace: this.namespace, ...call }, place);
     }
   }
 }

@@ -19,7 +19,7 @@ import {
   handedOn,
 } from "./fields.ts";
 import type { Field, Value } from "./fields.ts";
-import { ADDITION_FIELDS } from "./pod-additions.ts";
+import { COMMON_METADATA_SCHEMA, STORE_POD_SCHEMA } from "./pod-schema.ts";
 
 const STORE = objectName("The EnsembleBackupStore, in the same namespace.");
 const ENSEMBLE = objectName("The Ensemble, in the same namespace.");
@@ -98,10 +98,8 @@ const STORE_SPEC = choice(
       path: required(text("The exported folder.", 1024)),
     }),
     serviceAccountName: objectName("The service account of the pods that use the store."),
-    podTemplate: choice(
-      "Additions to the pods that use the store, such as a proxy or the CA of a service.",
-      ADDITION_FIELDS,
-    ),
+    podTemplate: STORE_POD_SCHEMA,
+    commonMetadata: COMMON_METADATA_SCHEMA,
     recipients: list(
       "Public keys that can open what is archived from now on. Without them, archives are not " +
         "encrypted.",

@@ -28,7 +28,12 @@ function statusOf<Fields extends Entries>(phases: string, fields: Fields) {
     phase: line(phases, 64),
     observedGeneration: int64("What was observed."),
     ...fields,
-    conditions: keyedList("The phase as a condition, for `kubectl wait`.", CONDITION, 8, "type"),
+    conditions: keyedList(
+      "The phase as a condition, for `kubectl wait`; Ready and Stalled for GitOps tools.",
+      CONDITION,
+      8,
+      "type",
+    ),
   });
 }
 

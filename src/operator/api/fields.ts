@@ -200,23 +200,34 @@ export function oneOf<const Type extends keyof Scalars>(
   return expecting(expected, describe("", value, { type: types }));
 }
 
-/** Values by any keys, with the default `{}`. */
-export function mapOf<Output>(
-  description: string,
-  value: Field<Output>,
-  { maxEntries, expected }: { readonly maxEntries: number; readonly expected: string },
-): Field<Readonly<Record<string, Output>>> & Present {
+interface MapLimits {
+  readonly maxEntries: number;
+  readonly expected: string;
+}
+
+function optionalMap<Output>(description: string, value: Field<Output>, limits: MapLimits) {
   const map = v.pipe(
     v.custom<Record<string, unknown>>(isRecord),
     v.record(v.string(), value),
-    v.maxEntries(maxEntries),
+    v.maxEntries(limits.maxEntries),
   );
-  return preset(expecting(expected, describe(description, map)), {});
+  return expecting<Readonly<Record<string, Output>>>(limits.expected, describe(description, map));
+}
+
+/** Values by any keys, with the default `{}`. */
+export function mapOf<Output>(description: string, value: Field<Output>, limits: MapLimits) {
+  return preset(optionalMap(description, value, limits), {});
 }
 
 /** Texts by key, such as labels and annotations. */
+export function optionalTexts(description: string, valueLengthMax: number) {
+  const limits = { maxEntries: 64, expected: "texts by key" };
+  return optionalMap(description, line("", valueLengthMax), limits);
+}
+
+/** Such texts with the default `{}`. */
 export function textMap(description: string, valueLengthMax: number) {
-  return mapOf(description, line("", valueLengthMax), { maxEntries: 64, expected: "texts by key" });
+  return preset(optionalTexts(description, valueLengthMax), {});
 }
 
 function array<Item>(description: string, item: Field<Item>, maxItems: number, keywords: object) {

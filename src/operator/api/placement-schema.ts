@@ -18,4 +18,8 @@ export const PLACEMENT_SCHEMA = choice("Members, and the nodes that they run on.
     `Seconds for which a node must be lost before that; ${REPLACE_AFTER_SECONDS} unless set.`,
     [10, 604_800],
   ),
+  allowMajorityInOnePlace: flag(
+    "Whether a lost voter may be replaced on a node or in a zone that the quorum then depends " +
+      "on. Unless set, it waits for other room.",
+  ),
 });

@@ -17,15 +17,20 @@ import {
   word,
   objectName,
   textMap,
+  optionalTexts,
+  optionalList,
   list,
   handedOn,
   type Rule,
+  type Value,
 } from "./fields.ts";
 
 /** The longest value of a label. */
 const LABEL_LENGTH_MAX = 63;
 const ANNOTATION_LENGTH_MAX = 4096;
 const USER_ID_MAX = 2_147_483_647;
+
+const PULL_SECRET = choice("A Secret.", { name: required(objectName("Name of the pull secret.")) });
 
 /** `spec.image` */
 export const IMAGE_SCHEMA = group("The image of the members.", {
@@ -45,19 +50,36 @@ export const IMAGE_SCHEMA = group("The image of the members.", {
     word("When a node pulls the image.", ["Always", "IfNotPresent", "Never"]),
     "IfNotPresent",
   ),
-  pullSecrets: list(
-    "Secrets for pulling the image.",
-    choice("A Secret.", { name: required(objectName("Name of the pull secret.")) }),
-    16,
-  ),
+  pullSecrets: list("Secrets for pulling the image.", PULL_SECRET, 16),
 });
 
 const OWN_LABEL_RULE: Rule = {
-  rule: "self.all(k, !k.startsWith('ensemble.dev/') && !k.startsWith('app.kubernetes.io/'))",
+  rule:
+    "self.all(k, !k.startsWith('ensemble.dev/') && !(k in ['app.kubernetes.io/name', " +
+    "'app.kubernetes.io/instance', 'app.kubernetes.io/component', " +
+    "'app.kubernetes.io/managed-by']))",
   message:
-    "Expected no key that begins with 'ensemble.dev/' or 'app.kubernetes.io/', because " +
-    "the operator sets those",
+    "Expected no key that begins with 'ensemble.dev/', and not name, instance, component or " +
+    "managed-by of 'app.kubernetes.io/', because the operator sets those",
 };
+
+function metadataFields(whose: string) {
+  const texts = (description: string, lengthMax: number) =>
+    withRules(optionalTexts(description, lengthMax), [OWN_LABEL_RULE]);
+  return {
+    labels: texts(`Labels of ${whose}.`, LABEL_LENGTH_MAX),
+    annotations: texts(`Annotations of ${whose}.`, ANNOTATION_LENGTH_MAX),
+  };
+}
+
+/** `spec.commonMetadata` of an ensemble and of a store. */
+export const COMMON_METADATA_SCHEMA = choice(
+  "Labels and annotations for all objects that the operator makes, also claims and the objects " +
+    "of backups. A change restarts nothing. Pods get theirs from podTemplate.",
+  metadataFields("these objects"),
+);
+
+export type CommonMetadata = Value<typeof COMMON_METADATA_SCHEMA>;
 
 const TOLERATION = choice("A toleration, as in a pod.", {
   key: text("The taint's key. Unless set, every key matches, and operator is Exists."),
@@ -74,12 +96,37 @@ const TOLERATION = choice("A toleration, as in a pod.", {
   ),
 });
 
+const POD_METADATA = metadataFields("the pods");
+
+const ID_FIELDS = {
+  runAsUser: whole("The user of the process.", [1, USER_ID_MAX]),
+  runAsGroup: whole("The group of the process.", [1, USER_ID_MAX]),
+  fsGroup: whole("The group that owns the volumes.", [1, USER_ID_MAX]),
+  userFromCluster: flag(
+    "Whether pods name none of these three, so that the cluster chooses them, as OpenShift does.",
+  ),
+};
+
+/** `spec.podTemplate` of a store. No field has a default, because the ensemble's is that. */
+export const STORE_POD_SCHEMA = choice(
+  "Settings of the pods that use the store. Labels, annotations and pull Secrets are added to " +
+    "those of the Ensemble; placement and ids replace its own.",
+  {
+    ...POD_METADATA,
+    imagePullSecrets: optionalList("Secrets for pulling the image.", PULL_SECRET, 16),
+    nodeSelector: optionalTexts("Labels that nodes need to run the pods.", LABEL_LENGTH_MAX),
+    tolerations: optionalList("Tolerations of the pods.", TOLERATION, 32),
+    nodeAffinity: handedOn("Affinity to nodes, as in a pod."),
+    priorityClassName: objectName("The priority class of the pods."),
+    ...ID_FIELDS,
+    ...ADDITION_FIELDS,
+  },
+);
+
 /** `spec.podTemplate` */
 export const POD_TEMPLATE_SCHEMA = group("Additional fields of the members' pods.", {
-  labels: withRules(textMap("Labels of the pods.", LABEL_LENGTH_MAX), [OWN_LABEL_RULE]),
-  annotations: withRules(textMap("Annotations of the pods.", ANNOTATION_LENGTH_MAX), [
-    OWN_LABEL_RULE,
-  ]),
+  labels: preset(POD_METADATA.labels, {}),
+  annotations: preset(POD_METADATA.annotations, {}),
   nodeSelector: textMap("Labels that nodes need to run a member.", LABEL_LENGTH_MAX),
   tolerations: list("Tolerations of the members.", TOLERATION, 32),
   affinity: handedOn("Affinity, as in a pod. Unless set, members prefer different nodes."),
@@ -100,9 +147,10 @@ export const POD_TEMPLATE_SCHEMA = group("Additional fields of the members' pods
     whole("Seconds that a member has to stop. It hands over the leadership first.", [5, 3600]),
     60,
   ),
-  runAsUser: preset(whole("The user of the process.", [1, USER_ID_MAX]), 1000),
-  runAsGroup: preset(whole("The group of the process.", [1, USER_ID_MAX]), 1000),
-  fsGroup: preset(whole("The group that owns the volumes.", [1, USER_ID_MAX]), 1000),
+  runAsUser: preset(ID_FIELDS.runAsUser, 1000),
+  runAsGroup: preset(ID_FIELDS.runAsGroup, 1000),
+  fsGroup: preset(ID_FIELDS.fsGroup, 1000),
+  userFromCluster: ID_FIELDS.userFromCluster,
   ...ADDITION_FIELDS,
 });
 

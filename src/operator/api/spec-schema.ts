@@ -10,6 +10,7 @@ import { TLS_SCHEMA } from "./tls-schema.ts";
 import { MOMENT_FIELDS, MOMENT_RULES } from "./backup-schemas.ts";
 import { PLACEMENT_SCHEMA } from "./placement-schema.ts";
 import {
+  COMMON_METADATA_SCHEMA,
   IMAGE_SCHEMA,
   POD_DISRUPTION_BUDGET_SCHEMA,
   POD_TEMPLATE_SCHEMA,
@@ -126,6 +127,7 @@ export const SPEC_FIELDS = {
   resources: RESOURCES_SCHEMA,
   config: CONFIG,
   podTemplate: POD_TEMPLATE_SCHEMA,
+  commonMetadata: COMMON_METADATA_SCHEMA,
   placement: PLACEMENT_SCHEMA,
   service: SERVICE_SCHEMA,
   podDisruptionBudget: POD_DISRUPTION_BUDGET_SCHEMA,

@@ -1,5 +1,5 @@
 /** What the reconcilers of backup objects share: their tools, and the objects that they name. */
-import type { KubeClient, KubeObject, ObjectCache } from "../../kube/index.ts";
+import { JOB, type KubeObject, type Manifest, type ObjectCache } from "../../kube/index.ts";
 import type { Timers } from "../../system/index.ts";
 import type { BackupSpec, StoreSpec } from "../api/backup-schemas.ts";
 import { readFields, type Ensemble } from "../api/index.ts";
@@ -7,15 +7,17 @@ import type { MomentSpec } from "../api/spec-schema.ts";
 import { findAdditionProblems } from "../desired/addition-problems.ts";
 import type { BackupContext } from "../desired/backup-children.ts";
 import { RESERVED_IN_BACKUPS } from "../desired/backup-pods.ts";
-import { ENSEMBLE } from "../objects/resources.ts";
+import { WITHOUT_GROUP, listingName } from "../desired/listing-job.ts";
+import { deleteChild, isOurs, putChild, type WriterTools } from "../objects/child-writer.ts";
+import { annotationsOf } from "../objects/cluster-reader.ts";
+import { ENSEMBLE, childType } from "../objects/resources.ts";
 import { readOwner, readStatus } from "./backup-object.ts";
-import type { OwnedChildren } from "./owned-children.ts";
 import { BACKUP, STORE } from "./resources.ts";
 
-export interface BackupTools {
-  readonly client: KubeClient;
+export interface BackupTools extends WriterTools {
   readonly cache: ObjectCache;
-  readonly children: OwnedChildren;
+  /** The last applied form of the children that are not watched. */
+  readonly unwatched: Map<string, string>;
   readonly timers: Timers;
   /** The operator's own image. */
   readonly image: string;
@@ -28,6 +30,18 @@ export interface BackupTools {
 /** An object that is named but cannot be used. The message is for the user. */
 export class Refusal extends Error {
   override readonly name = "Refusal";
+}
+
+/** Gives a child its wanted form, or deletes it. @throws what `putChild()` throws. */
+export async function keepChild(
+  tools: BackupTools,
+  wanted: object,
+  isWanted = true,
+): Promise<void> {
+  const child = wanted as Manifest;
+  const live = tools.cache.get(childType(child), child.metadata);
+  if (isWanted) await putChild(child, live, tools);
+  else if (live !== undefined && isOurs(live, child)) await deleteChild(live, tools);
 }
 
 /** Returns the ensemble that an object names. @throws Refusal */
@@ -53,6 +67,16 @@ export function findStore(
   if (problems.length === 0) return { name, spec };
   const fields = problems.map((problem) => `spec.podTemplate.${problem}`);
   throw new Refusal(`EnsembleBackupStore ${name}: ${fields.join("; ")}`);
+}
+
+/**
+ * Whether a pod without an Ensemble has a store's volume. The next pod must wait, because a kubelet
+ * gives a volume only to the group of the first pod that mounts it.
+ */
+export function isBeingListed({ cache }: BackupTools, store: string, namespace: string): boolean {
+  const name = listingName(store);
+  const job = cache.get(JOB, { namespace, name });
+  return job !== undefined && annotationsOf(job)[WITHOUT_GROUP] !== undefined;
 }
 
 /** The archive and the transaction that a moment names, as far as it does. */

@@ -2,26 +2,21 @@
  * The controller of the kinds for backups. It is separate from the controller of ensembles: if it
  * cannot work, because its kinds or rights are missing, ensembles are managed as before.
  */
-import type { Random, Logger } from "../../base/index.ts";
-import { KubeError, ObjectCache, WorkQueue, keyOf, nameOf } from "../../kube/index.ts";
-import type {
-  EventRecorder,
-  KubeObject,
-  ObjectName,
-  ResourceType,
-  WorkResult,
-} from "../../kube/index.ts";
+import { ControllerBase, KubeError, keyOf, nameOf } from "../../kube/index.ts";
+import type { ControllerDependencies, EventRecorder, KubeObject } from "../../kube/index.ts";
+import type { ObjectName, ResourceType, WorkResult } from "../../kube/index.ts";
 import type { RestoreSpec } from "../api/backup-schemas.ts";
+import { AppliedChildren } from "../objects/applied-children.ts";
+import { isBeingDeleted } from "../objects/cluster-reader.ts";
 import { recordEvent } from "../objects/record-event.ts";
 import { ENSEMBLE } from "../objects/resources.ts";
 import { OperatorError } from "../operator-error.ts";
 import type { OfferedRestore } from "../plan/ensemble-wanted.ts";
 import { Refusal, type BackupTools } from "./backup-context.ts";
-import { readOwner, report, warningOf, type Report } from "./backup-object.ts";
+import { readOwner, repeatedReport, report, warningOf, type Report } from "./backup-object.ts";
 import { askPod } from "./backup-pods.ts";
 import { beginRestored, beginnerOf } from "./begin-restored.ts";
 import { abandonLostPods } from "./lost-pods.ts";
-import { OwnedChildren } from "./owned-children.ts";
 import { reconcileBackup } from "./reconcile-backup.ts";
 import { holdWhileNeeded, reconcileRestore } from "./reconcile-restore.ts";
 import { reconcileSchedule } from "./reconcile-schedule.ts";
@@ -30,8 +25,6 @@ import { BACKUP, CACHED_TYPES, RESTORE, SCHEDULE, STORE, ownerOf } from "./resou
 import { findWantedRestore } from "./wanted-restore.ts";
 
 const WORKERS_MAX = 4;
-/** Milliseconds between two checks whether the cache is complete. */
-const SYNC_POLL_MS = 200;
 /** Delay after something that the user must change, and that no watch reports. */
 const REFUSED_MS = 10_000;
 
@@ -48,64 +41,29 @@ const RECONCILERS: ReadonlyMap<ResourceType, Reconcile> = new Map([
 ]);
 
 /** The dependencies and settings of the controller. */
-export interface BackupControllerOptions extends Omit<BackupTools, "cache" | "children" | "ask"> {
+export interface BackupControllerOptions
+  extends ControllerDependencies, Pick<BackupTools, "image" | "wake"> {
+  readonly client: BackupTools["client"];
   /** How to ask pods. @default over HTTP */
   readonly ask?: BackupTools["ask"];
   readonly events: Pick<EventRecorder, "record">;
-  readonly random: Random;
-  readonly logger: Logger;
-  /** Empty for the whole cluster. */
-  readonly namespaces: readonly string[];
   readonly mayAct: () => boolean;
 }
 
-/** Looks after backup objects. Call startCache() once, then startWork() once, then stop(). */
-export class BackupController {
-  readonly #cache: ObjectCache;
-  readonly #queue: WorkQueue;
+export class BackupController extends ControllerBase {
   readonly #options: BackupControllerOptions;
   readonly #tools: BackupTools;
-  #cancelPoll: () => void = () => undefined;
 
   constructor(options: BackupControllerOptions) {
+    super(options, CACHED_TYPES, WORKERS_MAX);
     this.#options = options;
-    this.#cache = new ObjectCache(options, {
-      types: CACHED_TYPES,
-      namespaces: options.namespaces,
-      onChange: (type, name) => this.#changed(type, name),
-    });
-    const children = new OwnedChildren(options.client, this.#cache);
-    this.#tools = { ask: askPod, ...options, cache: this.#cache, children };
-    this.#queue = new WorkQueue(options, {
-      work: (key) => this.#work(key),
-      workersMax: WORKERS_MAX,
-    });
-  }
-
-  /** Starts to watch the cluster. */
-  startCache(): void {
-    this.#cache.start();
-  }
-
-  /** Starts the workers as soon as the cache is complete. */
-  startWork(): void {
-    if (this.#cache.hasSynced) {
-      this.#queue.start();
-      return;
-    }
-    this.#cancelPoll = this.#options.timers.start(SYNC_POLL_MS, () => this.startWork());
-  }
-
-  /** Stops all work, then the watches. */
-  async stop(): Promise<void> {
-    this.#cancelPoll();
-    await this.#queue.stop();
-    await this.#cache.stop();
+    const memory = { applied: new AppliedChildren(), unwatched: new Map<string, string>() };
+    this.#tools = { ask: askPod, ...options, ...memory, cache: this.cache };
   }
 
   /** Returns the archived data that is ready for an `Ensemble`; null if there is none. */
   async restoreOf(ensemble: KubeObject, isFresh: boolean): Promise<OfferedRestore | null> {
-    if (!isFresh) return findWantedRestore(ensemble, this.#cache.all(RESTORE));
+    if (!isFresh) return findWantedRestore(ensemble, this.cache.all(RESTORE));
     const { namespace = "" } = ensemble.metadata;
     try {
       const { objects } = await this.#options.client.list(RESTORE, { namespace });
@@ -117,8 +75,8 @@ export class BackupController {
     }
   }
 
-  #changed(type: ResourceType, name: ObjectName): void {
-    const restore = type === RESTORE ? this.#cache.get(RESTORE, name) : undefined;
+  protected override changed(type: ResourceType, name: ObjectName): void {
+    const restore = type === RESTORE ? this.cache.get(RESTORE, name) : undefined;
     if (restore !== undefined) {
       this.#options.wake(keyOf({ ...name, name: readOwner<RestoreSpec>(restore).spec.ensemble }));
     }
@@ -126,38 +84,38 @@ export class BackupController {
     if (type === SCHEDULE || type === BACKUP || type === RESTORE) this.#wakeStores(name);
     // If a user deletes a restore that has failed, its ensemble gets another one.
     const beginner = type === RESTORE ? beginnerOf(name.name) : null;
-    if (beginner !== null) this.#queue.add(formatKey(ENSEMBLE, { ...name, name: beginner }));
+    if (beginner !== null) this.queue.add(formatKey(ENSEMBLE, { ...name, name: beginner }));
     if (type === ENSEMBLE || RECONCILERS.has(type)) {
-      this.#queue.add(formatKey(type, name));
+      this.queue.add(formatKey(type, name));
       return;
     }
     const owner = ownerOf(name);
-    if (owner !== null) this.#queue.add(formatKey(...owner));
+    if (owner !== null) this.queue.add(formatKey(...owner));
   }
 
   /** A deleted object no longer tells which store it has used. */
   #wakeStores({ namespace }: ObjectName): void {
-    for (const { metadata } of this.#cache.all(STORE)) {
-      if (metadata.namespace === namespace) this.#queue.add(formatKey(STORE, metadata));
+    for (const { metadata } of this.cache.all(STORE)) {
+      if (metadata.namespace === namespace) this.queue.add(formatKey(STORE, metadata));
     }
   }
 
   /** Looks again at all objects that name a changed one. */
   #wakeDependents({ kind }: ResourceType, { namespace, name }: ObjectName): void {
     for (const type of RECONCILERS.keys()) {
-      for (const { metadata, ...rest } of this.#cache.all(type)) {
+      for (const { metadata, ...rest } of this.cache.all(type)) {
         const { ensemble, store } = rest["spec"] as { ensemble: string; store?: string };
         const named = kind === ENSEMBLE.kind ? ensemble : store;
         if (metadata.namespace === namespace && named === name) {
-          this.#queue.add(formatKey(type, metadata));
+          this.queue.add(formatKey(type, metadata));
         }
       }
     }
   }
 
-  async #work(key: string): Promise<WorkResult> {
+  protected override async work(key: string): Promise<WorkResult> {
     const [type, name] = parseKey(key);
-    const object = this.#cache.get(type, name);
+    const object = this.cache.get(type, name);
     if (object === undefined || !this.#options.mayAct()) return {};
     if (type === ENSEMBLE) {
       await beginRestored(object, this.#tools);
@@ -165,14 +123,13 @@ export class BackupController {
     }
     const reconcile = RECONCILERS.get(type);
     if (type === RESTORE) await holdWhileNeeded(object, this.#tools);
-    if (reconcile === undefined || object.metadata["deletionTimestamp"] !== undefined) return {};
+    if (reconcile === undefined || isBeingDeleted(object)) return {};
     const dueInMs = await abandonLostPods(this.#tools, name.namespace ?? "");
     const { report: next, ...result } = await this.#try(reconcile, object);
     const { client, events, timers } = this.#options;
-    if (next !== null) {
-      await report(client, type, object, { ...next, wallMs: timers.wallMs() });
-      recordEvent(events, object, warningOf(object, next));
-    }
+    const said = next ?? repeatedReport(object);
+    if (said !== null) await report(client, type, object, { ...said, wallMs: timers.wallMs() });
+    if (next !== null) recordEvent(events, object, warningOf(object, next));
     return dueInMs < (result.requeueAfterMs ?? Infinity) ? { requeueAfterMs: dueInMs } : result;
   }
 
@@ -180,6 +137,10 @@ export class BackupController {
     try {
       return await reconcile(object, this.#tools);
     } catch (error) {
+      if (error instanceof KubeError && error.isRefusal) {
+        const message = `Kubernetes refuses an object: ${error.said}`;
+        return { report: { phase: "Refused", message }, requeueAfterMs: REFUSED_MS };
+      }
       if (!(error instanceof Refusal || error instanceof OperatorError)) throw error;
       const { message } = error;
       return { report: { phase: "Refused", message }, requeueAfterMs: REFUSED_MS };

@@ -24,6 +24,10 @@ const CONDITION_OF: Readonly<Record<string, readonly [type: string, ...phases: s
   EnsembleRestore: ["Complete", "Complete"],
 };
 
+/** For GitOps tools: the phases that are as wanted, and those that only a person can end. */
+const READY = ["Listed", "Archiving", "Suspended", "Complete"];
+const STALLED = ["Refused", "Failed", "NotListed"];
+
 /** Returns an object with its specification. */
 export function readOwner<Spec>({ kind, metadata, ...rest }: KubeObject): BackupOwner<Spec> {
   const { name, namespace = "", uid } = metadata;
@@ -35,9 +39,16 @@ export function readStatus(object: KubeObject): PhaseStatus & MomentStatus {
   return object["status"] ?? {};
 }
 
+/** Returns what an ended object has said, to bring its generation and conditions up to date. */
+export function repeatedReport(object: KubeObject): Report | null {
+  const { phase = "", conditions: [first] = [] } = readStatus(object);
+  const hasEnded = phase === "Complete" || phase === "Failed";
+  return hasEnded ? { phase, message: first?.message ?? "" } : null;
+}
+
 /** Returns the Event for a report about trouble; null if the status has said that already. */
 export function warningOf(object: KubeObject, next: Report): EventNote | null {
-  const { phase, message, isWarning = ["Refused", "Failed", "NotListed"].includes(phase) } = next;
+  const { phase, message, isWarning = STALLED.includes(phase) } = next;
   if (!isWarning || readStatus(object).conditions?.[0]?.message === message) return null;
   const reason = phase === "Archiving" ? "UpkeepFailed" : phase;
   return { type: "Warning", reason, action: "Reconcile", note: message };
@@ -48,28 +59,30 @@ export async function report(
   client: KubeClient,
   type: ResourceType,
   object: KubeObject,
-  { phase, message, facts = {}, wallMs }: Report & { readonly wallMs: number },
+  { phase, message, facts = {}, isWarning, wallMs }: Report & { readonly wallMs: number },
 ): Promise<void> {
   const { conditions = [], ...before } = readStatus(object);
   const [conditionType = "", ...truePhases] = CONDITION_OF[object.kind] ?? [];
-  const status: ConditionStatus = truePhases.includes(phase) ? "True" : "False";
-  const [old] = conditions;
   const now = new Date(wallMs).toISOString().replace(/\.[0-9]{3}Z$/u, "Z");
   const { generation } = object.metadata as { readonly generation?: number };
-  const condition = {
-    type: conditionType,
-    status,
-    observedGeneration: generation ?? 0,
-    lastTransitionTime: old?.status === status ? old.lastTransitionTime : now,
-    reason: phase,
-    message,
+  const truths = {
+    [conditionType]: truePhases.includes(phase),
+    Ready: READY.includes(phase),
+    Stalled: STALLED.includes(phase) || (phase === "NotArchiving" && isWarning === true),
   };
+  const built = Object.entries(truths).map(([type, isTrue]) => {
+    const status: ConditionStatus = isTrue ? "True" : "False";
+    const old = conditions.find((one) => one.type === type && one.status === status);
+    const lastTransitionTime = old?.lastTransitionTime ?? now;
+    const observedGeneration = generation ?? 0;
+    return { type, status, observedGeneration, lastTransitionTime, reason: phase, message };
+  });
   const next = {
     ...before,
     ...facts,
     phase,
     observedGeneration: generation ?? 0,
-    conditions: [condition],
+    conditions: built,
   };
   if (canonicalJson(object["status"]) === canonicalJson(next)) return;
   const { apiVersion, kind, metadata } = object;

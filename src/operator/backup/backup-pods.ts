@@ -1,11 +1,11 @@
 /** What the pods of backups report: through their status, or at their port. */
 import { formatHost } from "../../base/index.ts";
-import { POD, type KubeObject, type ObjectCache } from "../../kube/index.ts";
+import { POD, conditionOf, containerOf, nodeNameOf, statusOf } from "../../kube/index.ts";
+import { unscheduledOf, type KubeObject, type ObjectCache } from "../../kube/index.ts";
 import { readAnswer } from "../../system/index.ts";
 import { BACKUP_CONTAINER, BACKUP_PORT } from "../desired/backup-pods.ts";
-import { nodeNameOf } from "../objects/cluster-reader.ts";
+import { labelsOf } from "../objects/cluster-reader.ts";
 import { commandErrorOf } from "../objects/pod-failures.ts";
-import { conditionOf, containerOf, statusOf, type Explained } from "../objects/pod-status.ts";
 
 const ANSWER_MS_MAX = 5000;
 
@@ -17,10 +17,9 @@ export function findPod(
   cache: ObjectCache,
   { namespace, instance }: { readonly namespace: string; readonly instance: string },
 ): KubeObject | undefined {
-  const isOfIt = ({ metadata }: KubeObject): boolean => {
-    const labels = (metadata["labels"] ?? {}) as Readonly<Record<string, string>>;
-    return metadata.namespace === namespace && labels["app.kubernetes.io/instance"] === instance;
-  };
+  const isOfIt = ({ metadata }: KubeObject): boolean =>
+    metadata.namespace === namespace &&
+    labelsOf(metadata)["app.kubernetes.io/instance"] === instance;
   const createdAt = ({ metadata }: KubeObject): string => String(metadata["creationTimestamp"]);
   const pods = cache.all(POD).filter(isOfIt);
   return pods.sort((a, b) => (createdAt(a) < createdAt(b) ? 1 : -1))[0];
@@ -68,11 +67,6 @@ export function troubleOf(pod: KubeObject | undefined): string | null {
 /** Whether no node takes a pod. */
 export function isUnschedulable(pod: KubeObject | undefined): boolean {
   return unscheduledOf(pod) !== undefined;
-}
-
-function unscheduledOf(pod: KubeObject | undefined): Explained | undefined {
-  const { conditions = [] } = statusOf(pod);
-  return conditions.find(({ type, status }) => type === "PodScheduled" && status === "False");
 }
 
 /**

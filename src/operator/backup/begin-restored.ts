@@ -2,6 +2,7 @@
 import { KubeError, type KubeObject } from "../../kube/index.ts";
 import { API_VERSION } from "../api/ensemble.ts";
 import { readFields } from "../api/index.ts";
+import { childMetadata } from "../desired/child.ts";
 import { FIELD_MANAGER } from "../objects/resources.ts";
 import { awaitsFirstData, readRecord } from "../plan/record.ts";
 import type { BackupTools } from "./backup-context.ts";
@@ -26,11 +27,12 @@ export async function beginRestored(
   const { name: ensemble, namespace = "", uid } = object.metadata;
   const name = `${ensemble}${ENDING}`;
   if (cache.get(RESTORE, { namespace, name }) !== undefined) return;
-  const reference = { apiVersion: API_VERSION, kind: "Ensemble", name: ensemble, uid };
+  const common = fields.spec.commonMetadata;
+  const owner = { kind: object.kind, name: ensemble, namespace, uid, common };
   const manifest = {
     apiVersion: API_VERSION,
     kind: RESTORE.kind,
-    metadata: { name, namespace, ownerReferences: [{ ...reference, controller: true }] },
+    metadata: { ...childMetadata(owner, name, { labels: {} }) },
     spec: { ensemble, ...restore },
   };
   try {

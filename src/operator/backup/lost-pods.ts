@@ -3,13 +3,12 @@
  * but keeps them until the node confirms their end. Meanwhile they hold the store's volume, and new
  * pods must join them. Removing them is safe: several writers may share an archive.
  */
-import { KubeError, POD, type KubeObject } from "../../kube/index.ts";
+import { JOB, KubeError, POD, type KubeObject } from "../../kube/index.ts";
 import { STORE_LABEL } from "../desired/backup-pods.ts";
 import { isOwnedBy } from "../objects/child-writer.ts";
 import { isAbandoned, isBeingDeleted, labelsOf } from "../objects/cluster-reader.ts";
 import type { BackupTools } from "./backup-context.ts";
 import { isUnschedulable, lostNodeOf } from "./backup-pods.ts";
-import { JOB } from "./resources.ts";
 
 /**
  * Removes the pods of a namespace that should have ended on a lost node. Returns the milliseconds

@@ -16,7 +16,7 @@ export function refusalOfDeployment(deployment: KubeObject | undefined): string 
   const found = conditions.find(
     ({ type, status }) => type === "ReplicaFailure" && status === "True",
   );
-  return quote(found?.message);
+  return quote(found?.message, deployment?.metadata.name ?? "");
 }
 
 /** Returns null if no Event reports a refusal. A Job has none in its status. */
@@ -27,11 +27,12 @@ export async function refusalOfJob(client: KubeClient, job: KubeObject): Promise
     namespace,
     `reason=FailedCreate,involvedObject.uid=${uid}`,
   );
-  return quote(events.at(-1)?.message.replace(/^Error creating: /u, ""));
+  return quote(events.at(-1)?.message, job.metadata.name);
 }
 
 /** Each try has another pod, whose name would change the status each time. */
-function quote(words: string | undefined): string | null {
+function quote(words: string | undefined, owner: string): string | null {
   if (words === undefined) return null;
-  return `Kubernetes refuses the pod: ${words.replace(/^pods "[^"]*" is /u, "")}`;
+  const pods = new RegExp(`${owner}(?:-[a-z0-9]+)+`, "gu");
+  return `Kubernetes refuses the pod: ${words.replaceAll(pods, `${owner}-…`)}`;
 }

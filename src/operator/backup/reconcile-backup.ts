@@ -1,16 +1,16 @@
 /** Takes the backup that an `EnsembleBackup` wants, once. */
-import type { KubeObject, Manifest, WorkResult } from "../../kube/index.ts";
+import { JOB, type KubeObject, type Manifest, type WorkResult } from "../../kube/index.ts";
 import type { BackupSpec } from "../api/backup-schemas.ts";
 import type { MomentStatus } from "../api/backup-status.ts";
-import { buildBackupJob } from "../desired/backup-children.ts";
-import { isOwnedBy } from "../objects/child-writer.ts";
+import { buildBackupJob, withCommon } from "../desired/backup-children.ts";
+import { deleteChild, isOwnedBy } from "../objects/child-writer.ts";
 import { isBeingDeleted } from "../objects/cluster-reader.ts";
 import { isBeingCreated } from "../objects/pod-failures.ts";
-import { findEnsemble, findStore, type BackupTools } from "./backup-context.ts";
+import { findEnsemble, findStore, isBeingListed, keepChild } from "./backup-context.ts";
+import type { BackupTools } from "./backup-context.ts";
 import { readOwner, readStatus, type Report } from "./backup-object.ts";
 import { findPod, lostNodeOf, resultOf } from "./backup-pods.ts";
 import { lookAtJob } from "./job-progress.ts";
-import { JOB } from "./resources.ts";
 
 /** Pause between two looks at a Job without a container. No watch reports the reason. */
 const LOOK_MS = 5000;
@@ -23,14 +23,14 @@ export async function reconcileBackup(
   const { phase } = readStatus(object);
   if (phase === "Complete" || phase === "Failed") return { report: null };
   const owner = readOwner<BackupSpec>(object);
-  const { namespace, spec, uid } = owner;
+  const { namespace, spec } = owner;
   const { ensemble } = findEnsemble(tools, owner);
-  const store = findStore(tools, spec.store, namespace);
-  const job = buildBackupJob(owner, { ensemble, store, image: tools.image }) as Manifest;
+  const context = { ensemble, store: findStore(tools, spec.store, namespace), image: tools.image };
+  if (isBeingListed(tools, spec.store, namespace)) return { report: null, requeueAfterMs: 1000 };
+  const job = buildBackupJob(withCommon(owner, context), context) as Manifest;
   const { name } = job.metadata;
   const live = tools.cache.get(JOB, { namespace, name });
-  // A Job cannot be changed, and must not run again.
-  if (live === undefined) await tools.children.put(job, uid);
+  await keepChild(tools, job);
   const pod = findPod(tools.cache, { namespace, instance: name });
   const result = resultOf(pod);
   if (result !== null) return { report: describeResult(result) };
@@ -39,8 +39,7 @@ export async function reconcileBackup(
     // The backup has not failed by itself, so another Job tries it on another node.
     const isOver = hasFailed || isBeingDeleted(pod);
     if (isOver && isOwnedBy(pod, live.metadata.uid)) {
-      const { metadata } = live;
-      await tools.client.delete(JOB, metadata, { uid: metadata.uid, propagation: "Background" });
+      await deleteChild(live, tools);
       return { report: { phase: "Running", message: "The backup begins again on another node" } };
     }
   }

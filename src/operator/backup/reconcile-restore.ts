@@ -5,11 +5,17 @@
  * nothing.
  */
 import type { Offer } from "../../backup/index.ts";
-import type { KubeObject, Manifest, WorkResult } from "../../kube/index.ts";
+import {
+  DEPLOYMENT,
+  isPodReady,
+  type KubeObject,
+  type Manifest,
+  type WorkResult,
+} from "../../kube/index.ts";
 import { formatHex, zxidEpoch, makeZxid } from "../../wire/index.ts";
 import type { RestoreSpec } from "../api/backup-schemas.ts";
 import { readFields, type Ensemble } from "../api/index.ts";
-import { buildOffer, offerAddress, offerName } from "../desired/backup-children.ts";
+import { buildOffer, offerAddress, offerName, withCommon } from "../desired/backup-children.ts";
 import type { BackupOwner } from "../desired/backup-children.ts";
 import { buildBackupPolicy } from "../desired/backup-policy.ts";
 import { isFormer } from "../desired/member-orders.ts";
@@ -17,17 +23,17 @@ import { isOwnedBy } from "../objects/child-writer.ts";
 import { isBeingDeleted } from "../objects/cluster-reader.ts";
 import { addFinalizer, hasFinalizer, removeFinalizer } from "../objects/finalizer.ts";
 import { findMountFailure } from "../objects/pod-failures.ts";
-import { isPodReady } from "../objects/pod-status.ts";
 import { ENSEMBLE } from "../objects/resources.ts";
 import type { Recorded } from "../plan/ensemble-observed.ts";
 import { awaitsFirstData, readRecord } from "../plan/record.ts";
-import { findEnsemble, findMoment, type BackupTools } from "./backup-context.ts";
+import { findEnsemble, findMoment, isBeingListed, keepChild } from "./backup-context.ts";
+import type { BackupTools } from "./backup-context.ts";
 import { readOwner, readStatus, type Report } from "./backup-object.ts";
 import { findPod, troubleOf } from "./backup-pods.ts";
 import { checkMoment } from "./check-times.ts";
 import { refusalOfDeployment } from "./pod-refusals.ts";
 import { findRefusal, isOutdated, isRefused } from "./refused-restores.ts";
-import { DEPLOYMENT, RESTORE } from "./resources.ts";
+import { RESTORE } from "./resources.ts";
 import { hasConsent } from "./wanted-restore.ts";
 
 /** Pause between two looks while members are restored. */
@@ -106,18 +112,20 @@ async function prepare(
   tools: BackupTools,
 ): Promise<Result> {
   const { namespace, spec, uid, name } = owner;
-  const { ask, cache, children, image, timers } = tools;
+  const { ask, cache, image, timers } = tools;
   const { store, archive, zxid } = findMoment(tools, spec, namespace);
   const recorded = readRecord(ensemble);
   const ensembleUid = awaitsFirstData(recorded) ? null : recorded.ensembleUid;
   const facts = { archive: archive ?? archiveOf(recorded), zxid, lastZxid: lastEpochOf(ensemble) };
   const attempt = { object, store, archive: facts.archive };
   if (isRefused(attempt)) return withdraw(owner, ensemble, tools).then(() => ({ report: null }));
-  const offer = buildOffer(owner, { ensemble, store, image }, facts) as Manifest[];
-  for (const child of offer) await children.put(child, uid);
+  if (isBeingListed(tools, store.name, namespace)) return { report: null, requeueAfterMs: 1000 };
+  const context = { ensemble, store, image };
+  const offer = buildOffer(withCommon(owner, context), context, facts) as Manifest[];
+  for (const child of offer) await keepChild(tools, child);
   const instance = offerName(name);
-  const policy = buildBackupPolicy(owner, instance, ensemble, "members") as Manifest;
-  await children.putIf(ensemble.spec.networkPolicy.enabled, policy, uid);
+  const policy = buildBackupPolicy(withCommon(owner, context), instance, ensemble, "members");
+  await keepChild(tools, policy, ensemble.spec.networkPolicy.enabled);
   const newest = findPod(cache, { namespace, instance });
   const pod = isOutdated(newest, offer) ? undefined : newest;
   if (!isPodReady(pod)) {
@@ -164,13 +172,14 @@ async function prepare(
 async function withdraw(
   owner: BackupOwner<RestoreSpec>,
   ensemble: Ensemble,
-  { children, image }: BackupTools,
+  tools: BackupTools,
 ): Promise<void> {
+  const { image } = tools;
   const store = { name: "", spec: { recipients: [] } };
   const facts = { archive: null, zxid: null, lastZxid: "0x0" };
   const policy = buildBackupPolicy(owner, offerName(owner.name), ensemble, "members");
   const all = [...buildOffer(owner, { ensemble, store, image }, facts), policy];
-  await children.remove(all as Manifest[], owner.uid);
+  for (const child of all) await keepChild(tools, child, false);
 }
 
 /** Returns the archive of the data that an ensemble served last; null if it has served none. */

@@ -1,17 +1,25 @@
 /** Keeps the archiver of an `EnsembleBackupSchedule` running, and reports what it has archived. */
+import { DEPLOYMENT, KubeError, isPodReady } from "../../kube/index.ts";
 import type { KubeObject, Manifest, WorkResult } from "../../kube/index.ts";
 import type { ScheduleSpec } from "../api/backup-schemas.ts";
-import { archiverName, buildArchiver } from "../desired/backup-children.ts";
+import { archiverName, buildArchiver, metadataOf, withCommon } from "../desired/backup-children.ts";
 import { buildArchiverMonitoring, buildArchiverService } from "../desired/backup-monitoring.ts";
 import { buildBackupPolicy } from "../desired/backup-policy.ts";
+import { deleteUnwatched, putChild } from "../objects/child-writer.ts";
 import { findMountFailure } from "../objects/pod-failures.ts";
-import { isPodReady } from "../objects/pod-status.ts";
-import { findEnsemble, findStore, type BackupTools } from "./backup-context.ts";
+import { OperatorError } from "../operator-error.ts";
+import {
+  findEnsemble,
+  findStore,
+  isBeingListed,
+  keepChild,
+  type BackupTools,
+} from "./backup-context.ts";
 import { readOwner, type Report } from "./backup-object.ts";
 import { findPod, isUnschedulable, lostNodeOf, troubleOf } from "./backup-pods.ts";
 import { checkSchedule } from "./check-times.ts";
 import { refusalOfDeployment } from "./pod-refusals.ts";
-import { DEPLOYMENT, STORE } from "./resources.ts";
+import { STORE } from "./resources.ts";
 
 /** Pause between two looks at the archiver. */
 const LOOK_MS = 15_000;
@@ -31,24 +39,24 @@ interface ArchiverReport {
 export async function reconcileSchedule(
   object: KubeObject,
   tools: BackupTools,
-): Promise<WorkResult & { readonly report: Report }> {
-  const owner = readOwner<ScheduleSpec>(object);
-  const { namespace, spec, uid } = owner;
+): Promise<WorkResult & { readonly report: Report | null }> {
+  const schedule = readOwner<ScheduleSpec>(object);
+  const { namespace, spec, uid } = schedule;
+  const name = archiverName(schedule.name);
   if (tools.cache.get(STORE, { namespace, name: spec.store }) === undefined) {
-    const metadata = { namespace, name: archiverName(owner.name) };
-    await tools.children.remove([{ kind: DEPLOYMENT.kind, metadata }], uid);
+    await keepChild(tools, { kind: DEPLOYMENT.kind, metadata: metadataOf(schedule, name) }, false);
   }
   checkSchedule(spec);
-  const { ensemble } = findEnsemble(tools, owner);
-  const store = findStore(tools, spec.store, namespace);
-  const child = buildArchiver(owner, { ensemble, store, image: tools.image }) as Manifest;
-  await tools.children.put(child, uid);
-  await tools.children.put(buildArchiverService(owner) as Manifest, uid);
-  const { name } = child.metadata;
-  const policy = buildBackupPolicy(owner, name, ensemble, "monitoring") as Manifest;
-  await tools.children.putIf(ensemble.spec.networkPolicy.enabled, policy, uid);
-  for (const object of buildArchiverMonitoring(owner, ensemble)) {
-    await tools.children.putMonitoring(object, owner);
+  const { ensemble } = findEnsemble(tools, schedule);
+  const context = { ensemble, store: findStore(tools, spec.store, namespace), image: tools.image };
+  const owner = withCommon(schedule, context);
+  if (isBeingListed(tools, spec.store, namespace)) return { report: null, requeueAfterMs: 1000 };
+  await keepChild(tools, buildArchiver(owner, context));
+  await keepChild(tools, buildArchiverService(owner));
+  const policy = buildBackupPolicy(owner, name, ensemble, "monitoring");
+  await keepChild(tools, policy, ensemble.spec.networkPolicy.enabled);
+  for (const { manifest, isWanted } of buildArchiverMonitoring(owner, ensemble)) {
+    await keepMonitoring(manifest as Manifest, isWanted, uid, tools);
   }
   if (spec.suspended) {
     return { report: { phase: "Suspended", message: "spec.suspended is true" } };
@@ -65,6 +73,19 @@ export async function reconcileSchedule(
     return { report, requeueAfterMs: LOOK_MS };
   }
   return { report: await look(pod, tools), requeueAfterMs: LOOK_MS };
+}
+
+/** The Prometheus operator may not be installed. Each form of its objects is applied once. */
+async function keepMonitoring(child: Manifest, isWanted: boolean, uid: string, tools: BackupTools) {
+  const [key, form] = [`${child.kind} ${uid}`, JSON.stringify(isWanted && child)];
+  if (tools.unwatched.get(key) === form) return;
+  try {
+    await (isWanted ? putChild(child, undefined, tools) : deleteUnwatched(child, uid, tools));
+    tools.unwatched.set(key, form);
+  } catch (error) {
+    // Archiving needs none of this. The Ensemble reports what the API server refuses.
+    if (!(error instanceof KubeError || error instanceof OperatorError)) throw error;
+  }
 }
 
 async function look(pod: KubeObject | undefined, { ask }: BackupTools): Promise<Report> {

@@ -3,27 +3,30 @@
  * time, and whenever a schedule, a backup or a restore of the store has got further. The Job is
  * deleted afterwards, because even a pod that has ended keeps its claim from being deleted.
  */
-import type { KubeObject, Manifest, WorkResult } from "../../kube/index.ts";
+import { JOB, type KubeObject, type Manifest, type WorkResult } from "../../kube/index.ts";
 import type { StoreSpec } from "../api/backup-schemas.ts";
 import type { StoreStatus } from "../api/backup-status.ts";
 import { API_VERSION, ENSEMBLE_KIND } from "../api/ensemble.ts";
 import { defaultSpec, readFields, type Ensemble } from "../api/index.ts";
-import { LISTED_FOR, buildListingJob, listingName } from "../desired/listing-job.ts";
+import { LISTED_FOR, buildListingJob } from "../desired/listing-job.ts";
 import { hashOf } from "../objects/applied-children.ts";
-import { isOwnedBy } from "../objects/child-writer.ts";
+import { deleteChild, isOurs, isOwnedBy } from "../objects/child-writer.ts";
+import { annotationsOf, createdMsOf } from "../objects/cluster-reader.ts";
 import { ENSEMBLE } from "../objects/resources.ts";
-import { findStore, type BackupTools } from "./backup-context.ts";
+import { findStore, keepChild, type BackupTools } from "./backup-context.ts";
 import { readOwner, readStatus, type Report } from "./backup-object.ts";
 import { findPod, resultOf } from "./backup-pods.ts";
 import { lookAtJob } from "./job-progress.ts";
-import { isOurs } from "./owned-children.ts";
-import { BACKUP, JOB, RESTORE, SCHEDULE } from "./resources.ts";
+import { BACKUP, RESTORE, SCHEDULE } from "./resources.ts";
 import { parseListing, type StoreListing } from "./store-listing.ts";
 
 /** Pauses between two listings, in ms: if nothing has changed, after a failure, and at least. */
 const PAUSE_MS = 10 * 60_000;
 const RETRY_MS = 2 * 60_000;
 const PAUSE_MS_MIN = 10_000;
+
+/** How long the first listing waits for an Ensemble that uses the store. */
+const USERS_MS = 3000;
 
 /** Pause between two looks at a Job without a pod. No watch reports a refusal. */
 const LOOK_MS = 5000;
@@ -35,15 +38,14 @@ type Result = WorkResult & { readonly report: Report | null };
 
 /** @throws Refusal, OperatorError, KubeError. */
 export async function reconcileStore(object: KubeObject, tools: BackupTools): Promise<Result> {
-  const { cache, children, image, timers } = tools;
+  const { cache, image, timers } = tools;
   const owner = readOwner<StoreSpec>(object);
-  const { name, namespace, uid } = owner;
+  const { name, namespace } = owner;
   const store = findStore(tools, name, namespace);
   const status: StoreStatus = readStatus(object);
   // No Job runs before it is certain that its result can be written.
-  if (status.phase === undefined || status.phase === "Refused") {
-    return { report: { phase: "Listing", message: "The archives are being listed" } };
-  }
+  const listing = { phase: "Listing", message: "The archives are being listed" };
+  if (status.phase === undefined) return { report: listing };
   const users = findUsers(object, tools);
   const user = users
     .map((one) => readOwner<{ ensemble: string }>(one).spec.ensemble)
@@ -51,20 +53,27 @@ export async function reconcileStore(object: KubeObject, tools: BackupTools): Pr
     .map((ensemble) => cache.get(ENSEMBLE, { namespace, name: ensemble }))
     .find((found) => found !== undefined);
   const digest = hashOf([store.spec, user?.metadata.uid, users.flatMap(newsOf).sort()]);
-  const job = cache.get(JOB, { namespace, name: listingName(name) });
-  if (job !== undefined && isOurs(job, uid)) return follow(job, { object, digest }, tools);
+  const ensemble = user ? readFields(user, user.metadata.name) : nameless(namespace);
+  const wanted = buildListingJob(owner, { ensemble, store, image }, digest) as Manifest;
+  const job = cache.get(JOB, wanted.metadata);
+  if (job !== undefined && isOurs(job, wanted)) return follow(job, { object, digest }, tools);
   const pauseMs =
     status.triedFor !== digest ? PAUSE_MS_MIN : status.phase === "Listed" ? PAUSE_MS : RETRY_MS;
-  const waitMs = Date.parse(status.triedTime ?? "") + pauseMs - timers.wallMs();
-  if (waitMs > 0) return { report: null, requeueAfterMs: waitMs };
-  const ensemble = user ? readFields(user, user.metadata.name) : nameless(namespace);
-  await children.put(buildListingJob(owner, { ensemble, store, image }, digest) as Manifest, uid);
-  return { report: null };
+  // The users of a new store may be in the same file, and have the settings for its pod.
+  const firstMs = createdMsOf(object) + (user === undefined ? USERS_MS : 0);
+  const waitMs = (Date.parse(status.triedTime ?? "") + pauseMs || firstMs) - timers.wallMs();
+  const report = status.phase === "Refused" ? listing : null;
+  if (waitMs > 0) return { report, requeueAfterMs: waitMs };
+  await keepChild(tools, wanted);
+  return { report };
 }
 
+/** Names no user and no group, so that a listing gives no volume to a wrong one. */
 function nameless(namespace: string): Ensemble {
   const names = { apiVersion: API_VERSION, kind: ENSEMBLE_KIND } as const;
-  return { ...names, metadata: { name: "", namespace }, spec: defaultSpec(), status: null };
+  const { podTemplate, ...rest } = defaultSpec();
+  const spec = { ...rest, podTemplate: { ...podTemplate, userFromCluster: true } };
+  return { ...names, metadata: { name: "", namespace }, spec, status: null };
 }
 
 /** Reports how a Job is doing, and deletes it once its end is in the status. */
@@ -75,9 +84,9 @@ async function follow(
 ): Promise<Result> {
   const { name, namespace = "" } = job.metadata;
   const triedTime = String(job.metadata["creationTimestamp"]);
-  const triedFor = (job.metadata["annotations"] as Record<string, string>)[LISTED_FOR];
+  const triedFor = annotationsOf(job)[LISTED_FOR];
   const remove = async (): Promise<Result> => {
-    await tools.children.remove([job], object.metadata.uid);
+    await deleteChild(job, tools);
     return { report: null };
   };
   const status: StoreStatus = readStatus(object);

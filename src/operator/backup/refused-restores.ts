@@ -3,7 +3,7 @@
  * no pod. It is tried again only after somebody has changed it or its store.
  */
 import { folderOf } from "../../backup/index.ts";
-import type { KubeObject, Manifest } from "../../kube/index.ts";
+import { podSpecOf, templateOf, type KubeObject, type Manifest } from "../../kube/index.ts";
 import type { RestoreSpec } from "../api/backup-schemas.ts";
 import type { ArchiveStatus } from "../api/backup-status.ts";
 import { BACKUP_CONTAINER } from "../desired/backup-pods.ts";
@@ -20,10 +20,6 @@ export interface Attempt {
   readonly store: FoundMoment["store"];
   /** Null for the only one in the store. */
   readonly archive: string | null;
-}
-
-interface PodSpec {
-  readonly containers?: readonly { readonly name: string; readonly args?: readonly string[] }[];
 }
 
 /** The words of the command line, and what takes their place. */
@@ -50,8 +46,7 @@ export function isRefused(attempt: Attempt): boolean {
  */
 export function isOutdated(pod: KubeObject | undefined, children: readonly Manifest[]): boolean {
   if (pod === undefined || parseListing(failureOf(pod) ?? "") === null) return false;
-  const wanted = children.map(({ spec }) => (spec as { template?: { spec: PodSpec } }).template);
-  return isBeingDeleted(pod) || !wanted.some((one) => argsOf(one?.spec) === argsOf(pod["spec"]));
+  return isBeingDeleted(pod) || !children.some((one) => argsOf(templateOf(one)) === argsOf(pod));
 }
 
 /** Returns null unless the pod has refused the attempt. */
@@ -111,7 +106,7 @@ function digestOf({ object, store, archive }: Attempt): string {
   return hashOf([object.metadata["generation"], store.spec, archive]);
 }
 
-function argsOf(spec: unknown): string | undefined {
-  const { containers = [] } = (spec ?? {}) as PodSpec;
+function argsOf(pod: object): string | undefined {
+  const { containers } = podSpecOf(pod);
   return containers.find(({ name }) => name === BACKUP_CONTAINER)?.args?.join(" ");
 }

@@ -1,5 +1,5 @@
 /** The kinds of objects that backups need, and those that the operator caches for them. */
-import { NETWORK_POLICY, POD, typeOf } from "../../kube/index.ts";
+import { DEPLOYMENT, JOB, NETWORK_POLICY, POD, SERVICE, typeOf } from "../../kube/index.ts";
 import type { CachedType, ObjectName, ResourceType } from "../../kube/index.ts";
 import { ENSEMBLE } from "../objects/resources.ts";
 
@@ -10,28 +10,13 @@ export const SCHEDULE = typeOf("ensemble.dev", "v1", "EnsembleBackupSchedule");
 export const BACKUP = typeOf("ensemble.dev", "v1", "EnsembleBackup");
 export const RESTORE = typeOf("ensemble.dev", "v1", "EnsembleRestore");
 
-export const JOB = typeOf("batch", "v1", "Job");
-
-export const DEPLOYMENT = typeOf("apps", "v1", "Deployment");
-
-const CHILDREN: readonly ResourceType[] = [
-  DEPLOYMENT,
-  JOB,
-  NETWORK_POLICY,
-  typeOf("", "v1", "Service"),
-];
+const CHILDREN: readonly ResourceType[] = [DEPLOYMENT, JOB, NETWORK_POLICY, SERVICE];
 
 /** The types that the operator watches for backups. */
 export const CACHED_TYPES: readonly CachedType[] = [
   ...[ENSEMBLE, STORE, SCHEDULE, BACKUP, RESTORE].map((type) => ({ type })),
   ...[...CHILDREN, POD].map((type) => ({ type, labelSelector: OURS })),
 ];
-
-export function childType(kind: string): ResourceType {
-  const type = CHILDREN.find((candidate) => candidate.kind === kind);
-  if (type === undefined) throw new TypeError(`${kind} is no kind of child`);
-  return type;
-}
 
 /** The kinds whose objects own pods, by the ending of the names of these pods' owners. */
 const OWNERS: Readonly<Record<string, ResourceType>> = {

@@ -3,7 +3,7 @@
  * and a Deployment with a Service that offers restored data to members.
  */
 import type { BackupSpec, RestoreSpec, ScheduleSpec, StoreSpec } from "../api/backup-schemas.ts";
-import { API_VERSION, type Ensemble } from "../api/ensemble.ts";
+import type { Ensemble } from "../api/ensemble.ts";
 import { SASL_STEP_KEYS, requiredSchemesOf, saslStepOf } from "../login-settings.ts";
 import { observerPortOf } from "../member-settings.ts";
 import {
@@ -15,16 +15,13 @@ import {
   identityArgs,
   recipientArgs,
 } from "./backup-pods.ts";
+import { childMetadata, type Labels, type Parent } from "./child.ts";
 import { archiverTlsArgs, dialsTls } from "./tls.ts";
 
 const BACKUP_WAIT_SECONDS_MAX = 60;
 
 /** An object for backups that owns others. */
-export interface BackupOwner<Spec> {
-  readonly kind: string;
-  readonly name: string;
-  readonly namespace: string;
-  readonly uid: string;
+export interface BackupOwner<Spec> extends Parent {
   readonly spec: Spec;
 }
 
@@ -34,6 +31,17 @@ export interface BackupContext {
   readonly store: { readonly name: string; readonly spec: StoreSpec };
   /** The operator's own image. */
   readonly image: string;
+}
+
+/** Returns the owner with the `commonMetadata` of its ensemble and its store. */
+export function withCommon<Spec>(
+  owner: BackupOwner<Spec>,
+  { ensemble, store }: BackupContext,
+): BackupOwner<Spec> {
+  const [first, second] = [ensemble.spec.commonMetadata, store.spec.commonMetadata];
+  const labels = { ...first?.labels, ...second?.labels };
+  const annotations = { ...first?.annotations, ...second?.annotations };
+  return { ...owner, common: { labels, annotations } };
 }
 
 /** Returns the name of the objects of an archiver. */
@@ -218,15 +226,9 @@ function buildDeployment(
 
 /** Returns the metadata of a child with the name `own`. */
 export function metadataOf(
-  { kind, name, namespace, uid }: BackupOwner<unknown>,
+  owner: Parent,
   own: string,
-  labels: object = {},
+  { labels, annotations }: { readonly labels?: Labels; readonly annotations?: Labels } = {},
 ): object {
-  const reference = { apiVersion: API_VERSION, kind, name, uid, controller: true };
-  return {
-    name: own,
-    namespace,
-    labels: { ...labels, ...backupLabels(own) },
-    ownerReferences: [{ ...reference, blockOwnerDeletion: true }],
-  };
+  return childMetadata(owner, own, { labels: { ...labels, ...backupLabels(own) }, annotations });
 }

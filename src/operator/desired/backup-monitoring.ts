@@ -7,6 +7,7 @@ import type { ScheduleSpec } from "../api/backup-schemas.ts";
 import type { Ensemble } from "../api/ensemble.ts";
 import { archiverName, metadataOf, type BackupOwner } from "./backup-children.ts";
 import { BACKUP_PORT, backupLabels } from "./backup-pods.ts";
+import type { Labels } from "./child.ts";
 import { MONITORING_API } from "./monitoring.ts";
 
 /** Returns the Service by which Prometheus finds the archiver. */
@@ -26,9 +27,8 @@ export function buildArchiverService(owner: BackupOwner<ScheduleSpec>): object {
 
 /** An object that may be unwanted; it is deleted then. */
 export interface OptionalObject {
-  readonly kind: "ServiceMonitor" | "PrometheusRule";
-  readonly name: string;
-  readonly manifest: object | null;
+  readonly manifest: object;
+  readonly isWanted: boolean;
 }
 
 /** Returns the ServiceMonitor and the PrometheusRule of an archiver. */
@@ -39,13 +39,13 @@ export function buildArchiverMonitoring(
   const name = archiverName(owner.name);
   const { serviceMonitor, rules } = metrics;
   const build = (
-    kind: OptionalObject["kind"],
-    { enabled, labels }: { readonly enabled: boolean; readonly labels: object },
+    kind: "ServiceMonitor" | "PrometheusRule",
+    { enabled, labels }: { readonly enabled: boolean; readonly labels: Labels },
     spec: object,
   ): OptionalObject => {
-    const metadata = metadataOf(owner, name, labels);
+    const metadata = metadataOf(owner, name, { labels });
     const manifest = { apiVersion: MONITORING_API, kind, metadata, spec };
-    return { kind, name, manifest: enabled ? manifest : null };
+    return { manifest, isWanted: enabled };
   };
   // What was stopped on purpose is no reason for an alarm.
   const isAlarming = rules.enabled && !owner.spec.suspended && !hibernated;

@@ -5,8 +5,9 @@
 import type { StoreSpec } from "../api/backup-schemas.ts";
 import type { Ensemble } from "../api/ensemble.ts";
 import type { ReservedNames } from "./addition-problems.ts";
+import { MANAGED_BY } from "./child.ts";
 import { OPERATOR_USER, adminSecretName } from "./identity.ts";
-import { buildPod, type PodParts } from "./pod.ts";
+import { buildPod, present, type PodParts } from "./pod.ts";
 import { bytesOf } from "./quantity.ts";
 import { TLS_MOUNT, tlsVolume } from "./tls.ts";
 
@@ -17,10 +18,7 @@ export const ARCHIVES_LABEL = "ensemble.dev/archives";
 export const STORE_LABEL = "ensemble.dev/backup-store";
 
 /** The name of all objects for backups. It keeps them apart from the members' objects. */
-const NAME_LABELS = {
-  "app.kubernetes.io/name": "ensemble-backup",
-  "app.kubernetes.io/managed-by": "ensemble-operator",
-} as const;
+const NAME_LABELS = { "app.kubernetes.io/name": "ensemble-backup", ...MANAGED_BY } as const;
 
 /** The container that writes or reads an archive. */
 export const BACKUP_CONTAINER = "backup";
@@ -74,7 +72,8 @@ export function backupLabels(instance: string): Readonly<Record<string, string>>
 }
 
 /** Returns the template of the pod. */
-export function buildBackupPod(options: BackupPodOptions): object {
+export function buildBackupPod(given: BackupPodOptions): object {
+  const options = { ...given, ensemble: withStoreSettings(given) };
   const { ensemble, instance, store, restartPolicy } = options;
   const { serviceAccountName, podTemplate: additions = {} } = store.spec;
   return buildPod(ensemble, {
@@ -101,6 +100,23 @@ export function buildBackupPod(options: BackupPodOptions): object {
     ],
     additions,
   });
+}
+
+/** Returns the ensemble with what a store says about pods. */
+function withStoreSettings({ ensemble, store }: BackupPodOptions): Ensemble {
+  const { imagePullSecrets = [], ...own } = store.spec.podTemplate ?? {};
+  const { podTemplate: base, image } = ensemble.spec;
+  const hasIds = (own.runAsUser ?? own.runAsGroup ?? own.fsGroup) !== undefined;
+  const podTemplate = {
+    ...base,
+    ...(hasIds && { userFromCluster: false }),
+    ...own,
+    labels: { ...base.labels, ...own.labels },
+    annotations: { ...base.annotations, ...own.annotations },
+  };
+  const all = [...image.pullSecrets, ...imagePullSecrets];
+  const pullSecrets = Array.from(new Set(all.map(({ name }) => name)), (name) => ({ name }));
+  return { ...ensemble, spec: { ...ensemble.spec, podTemplate, image: { ...image, pullSecrets } } };
 }
 
 const WORK = { name: "work", emptyDir: {} };
@@ -214,8 +230,17 @@ function tolerationsOf({ ensemble, store }: BackupPodOptions): object {
 const LOST_NODE_TAINTS = ["node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable"];
 const LOST_NODE_SECONDS = 20;
 
-/** Pods go to the members' nodes. But a store's volume may be elsewhere, and they follow it. */
+/**
+ * Pods go where the store says, or else to the members' nodes. But a store's volume may be
+ * elsewhere, and they follow it.
+ */
 function placement({ ensemble, store }: BackupPodOptions): object {
+  const own = store.spec.podTemplate ?? {};
+  if ((own.nodeSelector ?? own.nodeAffinity) !== undefined) {
+    const near = store.spec.volume && together(store.name);
+    const affinity = present({ ...near, nodeAffinity: own.nodeAffinity });
+    return present({ nodeSelector: own.nodeSelector, affinity });
+  }
   const { nodeSelector, affinity } = ensemble.spec.podTemplate;
   const ofMembers = affinity?.["nodeAffinity"] as NodeAffinity | undefined;
   const matchExpressions = Object.entries(nodeSelector).map(([key, value]) => {

@@ -4,6 +4,7 @@
  * belong to somebody else.
  */
 import { API_VERSION, ENSEMBLE_KIND, type Ensemble } from "../api/ensemble.ts";
+import type { CommonMetadata } from "../api/pod-schema.ts";
 
 /** A Kubernetes object as it is applied. */
 export interface KubeObject {
@@ -77,30 +78,54 @@ export function buildChild<Content extends object>(
   { ensemble, uid }: Owner,
   child: Child<Content>,
 ): KubeObject & Content {
-  const { name, namespace } = ensemble.metadata;
-  return {
-    apiVersion: child.apiVersion,
-    kind: child.kind,
-    metadata: {
-      name: child.name,
-      namespace,
-      labels: {
-        ...child.labels,
-        ...memberLabels(ensemble),
-        "app.kubernetes.io/managed-by": "ensemble-operator",
-      },
-      ...(child.annotations === undefined ? {} : { annotations: child.annotations }),
-      ownerReferences: [
-        {
-          apiVersion: API_VERSION,
-          kind: ENSEMBLE_KIND,
-          name,
-          uid,
-          controller: true,
-          blockOwnerDeletion: true,
-        },
-      ],
-    },
-    ...child.content,
+  const { apiVersion, kind, name, annotations } = child;
+  const owner = { ...ensemble.metadata, kind: ENSEMBLE_KIND, uid };
+  const labels = { ...child.labels, ...memberLabels(ensemble), ...MANAGED_BY };
+  const common = ensemble.spec.commonMetadata;
+  const metadata = childMetadata({ ...owner, common }, name, { labels, annotations });
+  return { apiVersion, kind, metadata, ...child.content };
+}
+
+export const MANAGED_BY = { "app.kubernetes.io/managed-by": "ensemble-operator" } as const;
+
+/** An object of any of the operator's kinds, as the owner of others. */
+export interface Parent {
+  readonly kind: string;
+  readonly name: string;
+  readonly namespace: string;
+  readonly uid: string;
+  /** What the user wants on all of its children. */
+  readonly common?: CommonMetadata | undefined;
+}
+
+/** Returns the metadata of any child. Its own labels and annotations win over the common ones. */
+export function childMetadata(
+  { kind, name, namespace, uid, common }: Parent,
+  ownName: string,
+  own: { readonly labels: Labels; readonly annotations?: Labels | undefined },
+): KubeObject["metadata"] {
+  const added = addedMetadata(common);
+  const annotations = (added.annotations ?? own.annotations) && {
+    ...added.annotations,
+    ...own.annotations,
   };
+  const reference = { apiVersion: API_VERSION, kind, name, uid };
+  return {
+    name: ownName,
+    namespace,
+    labels: { ...added.labels, ...own.labels },
+    ...(annotations && { annotations }),
+    ownerReferences: [{ ...reference, controller: true, blockOwnerDeletion: true }],
+  };
+}
+
+/** Annotation with the keys that came from `commonMetadata`, so that they can be removed again. */
+export const COMMON_KEYS = "ensemble.dev/common-keys";
+
+/** Returns the labels and annotations that `commonMetadata` puts on an object. */
+export function addedMetadata(common: CommonMetadata = {}): CommonMetadata {
+  const { labels = {}, annotations = {} } = common;
+  const keys = [Object.keys(labels).sort(), Object.keys(annotations).sort()];
+  if (keys.flat().length === 0) return {};
+  return { labels, annotations: { ...annotations, [COMMON_KEYS]: JSON.stringify(keys) } };
 }

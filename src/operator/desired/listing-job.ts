@@ -1,10 +1,13 @@
 /** The Job that lists the archives in a store. The operator itself has no access to stores. */
 import type { StoreSpec } from "../api/backup-schemas.ts";
-import { metadataOf, type BackupContext, type BackupOwner } from "./backup-children.ts";
+import { metadataOf, withCommon, type BackupContext, type BackupOwner } from "./backup-children.ts";
 import { REPORT_ARGS, buildBackupPod } from "./backup-pods.ts";
 
 /** The annotation of the Job with a digest of what has made the listing due. */
 export const LISTED_FOR = "ensemble.dev/listed-for";
+
+/** The annotation of a Job that mounts a store's volume without the group of an Ensemble. */
+export const WITHOUT_GROUP = "ensemble.dev/without-group";
 
 const DEADLINE_SECONDS = 300;
 
@@ -34,10 +37,12 @@ export function buildListingJob(
     restartPolicy: "Never",
     isServing: false,
   });
+  const lacksGroup = context.ensemble.metadata.name === "" && owner.spec.volume !== undefined;
+  const annotations = { [LISTED_FOR]: digest, ...(lacksGroup && { [WITHOUT_GROUP]: "true" }) };
   return {
     apiVersion: "batch/v1",
     kind: "Job",
-    metadata: { ...metadataOf(owner, instance), annotations: { [LISTED_FOR]: digest } },
+    metadata: metadataOf(withCommon(owner, context), instance, { annotations }),
     spec: { backoffLimit: 0, activeDeadlineSeconds: DEADLINE_SECONDS, template },
   };
 }

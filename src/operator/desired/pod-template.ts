@@ -149,7 +149,10 @@ const READY_OR_LEADING = "/readyz?exclude=not-accepting-clients";
  * Returns the fields for scheduling. Unless the spec sets an affinity, pods go to different nodes
  * if possible. A constraint of the spec about zones replaces the operator's.
  */
-function placement(ensemble: Ensemble, { component }: PodOptions): object {
+export function placement(
+  ensemble: Ensemble,
+  { component }: Pick<PodOptions, "component">,
+): object {
   const { affinity, nodeSelector, topologySpreadConstraints } = ensemble.spec.podTemplate;
   const labelSelector = { matchLabels: memberLabels(ensemble) };
   const apart = { weight: 100, podAffinityTerm: { labelSelector, topologyKey: HOST } };

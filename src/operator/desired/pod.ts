@@ -88,12 +88,11 @@ export function addedFiles({ secrets = [], volumes = [], volumeMounts = [] }: Po
 
 /** Returns the restrictions of all processes in a pod. */
 function podSecurity({ spec: { podTemplate } }: Ensemble): object {
+  const { runAsUser, runAsGroup, fsGroup, userFromCluster = false } = podTemplate;
   return {
     runAsNonRoot: true,
-    runAsUser: podTemplate.runAsUser,
-    runAsGroup: podTemplate.runAsGroup,
     // Kubernetes gives a volume its group only for the first pod that mounts it. So all pods ask.
-    fsGroup: podTemplate.fsGroup,
+    ...(!userFromCluster && { runAsUser, runAsGroup, fsGroup }),
     fsGroupChangePolicy: "OnRootMismatch",
     seccompProfile: { type: "RuntimeDefault" },
   };

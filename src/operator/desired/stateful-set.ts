@@ -5,8 +5,15 @@
  * deletes them.
  */
 import type { Ensemble } from "../api/ensemble.ts";
+import type { CommonMetadata } from "../api/pod-schema.ts";
 import type { VolumeSpec } from "../api/spec-schema.ts";
-import { buildChild, membersServiceName, type SpecObject, type Owner } from "./child.ts";
+import {
+  addedMetadata,
+  buildChild,
+  membersServiceName,
+  type Owner,
+  type SpecObject,
+} from "./child.ts";
 import { buildPodTemplate, componentLabels, type PodOptions } from "./pod-template.ts";
 
 /** The operator's decisions about a StatefulSet. */
@@ -18,6 +25,8 @@ export interface StatefulSetOptions extends PodOptions {
    * missing size is taken from the spec.
    */
   readonly volumeSizes?: VolumeSizes;
+  /** The same for the labels and annotations of claims. */
+  readonly claimMetadata?: CommonMetadata | undefined;
 }
 
 /** Sizes of volumes by name: "data" and "log". */
@@ -26,8 +35,9 @@ export type VolumeSizes = Readonly<Record<string, string>>;
 /** Returns one of the two StatefulSets. */
 export function buildStatefulSet(owner: Owner, options: StatefulSetOptions): SpecObject {
   const { ensemble } = owner;
+  const added = options.claimMetadata ?? addedMetadata(ensemble.spec.commonMetadata);
   const volumes = Object.entries(volumesOf(ensemble)).map(([name, volume]) =>
-    claim(name, { ...volume, size: options.volumeSizes?.[name] ?? volume.size }),
+    claim({ name, ...added }, { ...volume, size: options.volumeSizes?.[name] ?? volume.size }),
   );
   return buildChild(owner, {
     apiVersion: "apps/v1",
@@ -68,9 +78,9 @@ function statefulSetName({ metadata }: Ensemble, component: PodOptions["componen
   return component === "member" ? metadata.name : `${metadata.name}-observers`;
 }
 
-function claim(name: string, { size, storageClassName }: VolumeSpec): object {
+function claim(metadata: object, { size, storageClassName }: VolumeSpec): object {
   return {
-    metadata: { name },
+    metadata,
     spec: {
       accessModes: ["ReadWriteOnce"],
       ...(storageClassName === undefined ? {} : { storageClassName }),

@@ -1,12 +1,20 @@
 /** The pods of an ensemble's members, and why they do not run. */
 import { wrongValue } from "../../base/index.ts";
-import { POD, type KubeObject } from "../../kube/index.ts";
+import {
+  POD,
+  conditionOf,
+  containerOf,
+  isPodReady,
+  nodeNameOf,
+  statusOf,
+  type Explained,
+  type KubeObject,
+  type PodStatus,
+} from "../../kube/index.ts";
 import { memberLabels } from "../desired/child.ts";
 import { memberIdOf } from "../desired/member-names.ts";
 import { MEMBER_CONTAINER } from "../desired/pod-template.ts";
-import { isBeingDeleted, nodeNameOf } from "../objects/cluster-reader.ts";
-import { conditionOf, containerOf, isPodReady, statusOf } from "../objects/pod-status.ts";
-import type { Explained, PodStatus } from "../objects/pod-status.ts";
+import { isBeingDeleted } from "../objects/cluster-reader.ts";
 import { declaredPortOf } from "../reconcile/observe/client-port.ts";
 import type { ClusterEnsemble } from "./find-ensemble.ts";
 

@@ -1,6 +1,6 @@
 /** Reads the logs of pods, and the metrics and states of members, for a report. */
 import { EnsembleError } from "../../base/index.ts";
-import { POD, type KubeObject } from "../../kube/index.ts";
+import { POD, statusOf, type KubeObject } from "../../kube/index.ts";
 import { readLog, type UnavailableList } from "../../kube/user/index.ts";
 import { readAnswer } from "../../system/index.ts";
 import { BACKUP_CONTAINER } from "../desired/backup-pods.ts";
@@ -22,14 +22,6 @@ const PAGES = [
   ["state.json", MEMBER_PORTS.admin, "/commands/member_state"],
   ["readiness.json", MEMBER_PORTS.admin, "/readyz"],
 ] as const;
-
-interface Containers {
-  readonly containerStatuses?: readonly {
-    readonly name: string;
-    readonly state?: { readonly running?: object; readonly terminated?: object };
-    readonly lastState?: { readonly terminated?: object };
-  }[];
-}
 
 /** Returns the log of each pod's own container, and of its run before the last restart. */
 export async function readLogs(
@@ -53,7 +45,7 @@ export async function readLogs(
   const reads = objects
     .filter(({ kind }) => kind === POD.kind)
     .flatMap((pod) => {
-      const { containerStatuses = [] }: Containers = pod["status"] ?? {};
+      const { containerStatuses = [] } = statusOf(pod);
       // Nobody knows what the containers of webhooks log.
       const own = containerStatuses.find(({ name }) => OWN_CONTAINERS.includes(name));
       const hasRun = (own?.state?.running ?? own?.state?.terminated) !== undefined;

@@ -64,6 +64,11 @@ export async function carryOut(
     case "takeOver":
     case "fencePod":
     case "abandonPod":
+    case "placeProbe":
+    case "requestMove":
+    case "keepVolumes":
+    case "recallVolumes":
+    case "releaseVolumes":
     case "markClaim":
     case "growClaim":
     case "orphanPods":

@@ -7,9 +7,13 @@
  */
 import { createHash } from "node:crypto";
 import type { KubeObject, Manifest } from "../../kube/index.ts";
+import { annotationsOf } from "./cluster-reader.ts";
 
 /** Annotation with the hash of what was applied. It reveals fields that are no longer wanted. */
 const MARK = "ensemble.dev/applied";
+
+/** Marks without this prefix are from 0.2.0, whose backups never gave up their first fields. */
+const MARK_PREFIX = "2:";
 
 interface Applied {
   readonly mark: string;
@@ -48,24 +52,17 @@ export class AppliedChildren {
 
 /** Returns the manifest with its mark, as it is applied. */
 export function marked(manifest: Manifest): Manifest {
-  const annotations = manifest.metadata["annotations"] as Record<string, string> | undefined;
-  return {
-    ...manifest,
-    metadata: {
-      ...manifest.metadata,
-      annotations: { ...annotations, [MARK]: markOf(manifest) },
-    },
-  };
+  const annotations = { ...annotationsOf(manifest), [MARK]: markOf(manifest) };
+  return { ...manifest, metadata: { ...manifest.metadata, annotations } };
 }
 
-/** Whether an object was ever applied as a child. */
-export function isMarked({ metadata }: KubeObject): boolean {
-  const annotations = metadata["annotations"] as Record<string, string> | undefined;
-  return annotations?.[MARK] !== undefined;
+/** Whether all of the operator's fields of an object count as applied. */
+export function isMarked(object: KubeObject): boolean {
+  return annotationsOf(object)[MARK]?.startsWith(MARK_PREFIX) === true;
 }
 
 function markOf(manifest: Manifest): string {
-  return hashOf(manifest);
+  return MARK_PREFIX + hashOf(manifest);
 }
 
 /** Hashes an object without the fields that change by themselves. */

@@ -1,66 +1,67 @@
 /**
- * The only place where children are created and changed. A missing child is created, so that the
- * second of two simultaneous attempts is refused. A child is updated if this ensemble owns it, or
- * if a deletion left it behind without an owner. A Service is also taken over if it names this
- * ensemble as its successor. Any other object belongs to somebody else and is left alone.
+ * The only place where children of ensembles and backups are created, changed and deleted. A
+ * missing child is created, so that the second of two simultaneous attempts is refused. A child is
+ * updated if its owner owns it, or if it has the child's labels and no owner, as after a deletion
+ * or the restore of a namespace. A Service is also taken over if it names an ensemble as its
+ * successor. Any other object belongs to somebody else and is left alone.
  */
-import { KubeError, type KubeClient, type KubeObject, type Manifest } from "../../kube/index.ts";
-import type { Ensemble } from "../api/index.ts";
+import { assertDefined } from "../../base/index.ts";
+import { DEPLOYMENT, JOB, KubeError } from "../../kube/index.ts";
+import type { KubeClient, KubeObject, Manifest } from "../../kube/index.ts";
 import { SUCCESSOR, successorOf } from "../desired/aliases.ts";
-import { memberLabels } from "../desired/child.ts";
+import { buildChild, type Owner } from "../desired/child.ts";
 import { OperatorError } from "../operator-error.ts";
 import { isMarked, marked, type AppliedChildren } from "./applied-children.ts";
 import { FreshReader, labelsOf, ownersOf } from "./cluster-reader.ts";
-import { FIELD_MANAGER, UNWATCHED, childType } from "./resources.ts";
-
-/** The ensemble that owns the children. */
-export interface ChildOwner {
-  readonly ensemble: Ensemble;
-  readonly uid: string;
-}
+import { ENSEMBLE, FIELD_MANAGER, UNWATCHED, childType } from "./resources.ts";
 
 /** The tools to create and change children with. */
-export interface DoorOptions {
+export interface WriterTools {
   readonly client: KubeClient;
   readonly applied: AppliedChildren;
 }
 
-/** Whether the ensemble with this uid owns an object. */
+/** A wanted child, or an ensemble that stands for any of its children. */
+type Wanted = Manifest | Owner;
+
+/** The labels by which a child without an owner is known. */
+const KNOWN_BY = ["name", "instance", "managed-by"].map((key) => `app.kubernetes.io/${key}`);
+
 export function isOwnedBy(object: KubeObject, uid: string): boolean {
   return ownersOf(object).some((owner) => owner.uid === uid);
 }
 
-/** Whether an object belongs to this ensemble, or an ensemble of the same name left it behind. */
-export function isOurs(object: KubeObject, { ensemble, uid }: ChildOwner): boolean {
+/** Whether an object has the wanted child's owner, or has its labels and no owner. */
+export function isOurs(object: KubeObject, wanted: Wanted): boolean {
+  const { uid, labels } = identityOf(wanted);
   if (ownersOf(object).length > 0) return isOwnedBy(object, uid);
-  const labels = labelsOf(object.metadata);
-  const expected = {
-    ...memberLabels(ensemble),
-    "app.kubernetes.io/managed-by": "ensemble-operator",
-  };
-  return Object.entries(expected).every(([key, value]) => labels[key] === value);
+  return KNOWN_BY.every((key) => labelsOf(object.metadata)[key] === labels[key]);
 }
 
 /**
- * Checks that an existing object belongs to this ensemble.
- *
- * @throws OperatorError NAME_TAKEN when it does not; KubeError CONFLICT while it is deleted
- * together with a former ensemble.
+ * @throws OperatorError NAME_TAKEN when an object belongs to somebody else; KubeError CONFLICT
+ * while it is deleted together with a former owner of the same name.
  */
-export function assertOurs(object: KubeObject, owner: ChildOwner): void {
-  if (isOurs(object, owner)) return;
+export function assertOurs(object: KubeObject, wanted: Wanted): void {
+  if (isOurs(object, wanted)) return;
   const what = `${object.kind} ${object.metadata.name}`;
-  const { name } = owner.ensemble.metadata;
-  if (ownersOf(object).some((other) => other.kind === "Ensemble" && other.name === name)) {
-    throw new KubeError(
-      "CONFLICT",
-      `${what} belongs to a former Ensemble ${name} and is being deleted`,
-    );
+  const { kind, name } = identityOf(wanted);
+  if (ownersOf(object).some((other) => other.kind === kind && other.name === name)) {
+    const problem = `${what} belongs to a former ${kind} ${name} and is being deleted`;
+    throw new KubeError("CONFLICT", problem);
   }
-  throw new OperatorError(
-    "NAME_TAKEN",
-    `${what} exists and does not belong to this Ensemble: choose another name, or delete it`,
-  );
+  const whose = kind === ENSEMBLE.kind ? "does not belong to this Ensemble" : SOMEBODY_ELSE;
+  const problem = `${what} exists and ${whose}: choose another name, or delete it`;
+  throw new OperatorError("NAME_TAKEN", problem);
+}
+
+const SOMEBODY_ELSE = "belongs to somebody else";
+
+function identityOf(wanted: Wanted) {
+  const any = { apiVersion: "", kind: "", name: "", content: {} };
+  const child = ("kind" in wanted ? wanted : buildChild(wanted, any)) as Manifest;
+  const owner = assertDefined(ownersOf(child)[0], "A child has an owner");
+  return { ...owner, labels: labelsOf(child.metadata) };
 }
 
 /** Returns the object that has a child's name, whoever owns it; undefined if there is none. */
@@ -79,7 +80,8 @@ export async function findNamesake(
 }
 
 /**
- * Creates a child, or updates it to its wanted form.
+ * Creates a child, or updates it to its wanted form. A Job is only created, because its pods cannot
+ * be changed.
  *
  * @param live - the child as it was last seen, if it was seen.
  * @throws what `assertOurs()` throws; KubeError.
@@ -87,19 +89,20 @@ export async function findNamesake(
 export async function putChild(
   child: Manifest,
   live: KubeObject | undefined,
-  owner: ChildOwner,
-  { client, applied }: DoorOptions,
+  { client, applied }: WriterTools,
 ): Promise<void> {
   const type = childType(child);
   const fieldManager = FIELD_MANAGER;
+  const { kind, name } = identityOf(child);
   let found = live ?? (await findNamesake(client, child));
-  if (found?.kind === "Service" && successorOf(found) === owner.ensemble.metadata.name) {
+  if (found?.kind === "Service" && kind === ENSEMBLE.kind && successorOf(found) === name) {
     found = await inherit(client, found, child);
   }
-  if (found !== undefined) assertOurs(found, owner);
+  if (found !== undefined) assertOurs(found, child);
+  if (applied.isApplied(child, found)) return;
   const there = found ?? (await client.create(type, child, fieldManager));
+  if (type === JOB) return;
   const { uid, resourceVersion } = there.metadata;
-  // Without the mark, the child was created but never applied.
   if (!isMarked(there)) {
     await client.countAsApplied(type, { ...child.metadata, uid }, fieldManager);
   }
@@ -110,6 +113,37 @@ export async function putChild(
   const metadata = { ...manifest.metadata, ...identity };
   const options = { fieldManager, force: true };
   applied.remember(child, await client.apply(type, { ...manifest, metadata }, options));
+}
+
+/** Deletes a child with its pods, as it was seen. It may be gone already. */
+export async function deleteChild(
+  child: KubeObject,
+  { client, applied }: WriterTools,
+): Promise<void> {
+  const type = childType(child);
+  const { uid, resourceVersion } = child.metadata;
+  // Objects with pods change their status all the time.
+  const seen = type === JOB || type === DEPLOYMENT ? { uid } : { uid, resourceVersion };
+  try {
+    await client.delete(type, child.metadata, { ...seen, propagation: "Background" });
+  } catch (error) {
+    if (!(error instanceof KubeError) || error.code !== "NOT_FOUND") throw error;
+  }
+  applied.forget(uid);
+}
+
+/** Deletes an unwatched child. An operator that may not read such objects never created any. */
+export async function deleteUnwatched(
+  child: Manifest,
+  ownerUid: string,
+  tools: WriterTools,
+): Promise<void> {
+  try {
+    const there = await findNamesake(tools.client, child);
+    if (there !== undefined && isOwnedBy(there, ownerUid)) await deleteChild(there, tools);
+  } catch (error) {
+    if (!(error instanceof KubeError) || error.code !== "FORBIDDEN") throw error;
+  }
 }
 
 /** Replaces what an apply would only add to. The Service keeps its address and its connections. */

@@ -4,7 +4,8 @@
  * that cannot be undone.
  */
 import { KubeError } from "../../kube/index.ts";
-import type { KubeClient, KubeObject, ObjectCache, ResourceType } from "../../kube/index.ts";
+import type { KubeClient, KubeObject, Manifest } from "../../kube/index.ts";
+import type { ObjectCache, ResourceType } from "../../kube/index.ts";
 
 /** The name of an ensemble or of another object in its namespace. */
 export interface FullName {
@@ -63,12 +64,12 @@ export class FreshReader implements ClusterReader {
   }
 }
 
-export function labelsOf(metadata: KubeObject["metadata"]): Readonly<Record<string, unknown>> {
+export function labelsOf(metadata: Manifest["metadata"]): Readonly<Record<string, unknown>> {
   const labels = metadata["labels"];
   return typeof labels === "object" && labels !== null ? (labels as Record<string, unknown>) : {};
 }
 
-export function annotationsOf({ metadata }: KubeObject): Readonly<Record<string, string>> {
+export function annotationsOf({ metadata }: Manifest): Readonly<Record<string, string>> {
   return (metadata["annotations"] ?? {}) as Readonly<Record<string, string>>;
 }
 
@@ -77,14 +78,13 @@ export function isBeingDeleted({ metadata }: KubeObject): boolean {
   return metadata["deletionTimestamp"] !== undefined;
 }
 
+export function createdMsOf({ metadata }: KubeObject): number {
+  return Date.parse(String(metadata["creationTimestamp"]));
+}
+
 /** Whether a pod was deleted by force. */
 export function isAbandoned({ metadata }: KubeObject): boolean {
   return metadata["deletionGracePeriodSeconds"] === 0;
-}
-
-/** Returns the name of a pod's node; null while it has none. */
-export function nodeNameOf(pod: KubeObject): string | null {
-  return ((pod["spec"] ?? {}) as { readonly nodeName?: string }).nodeName ?? null;
 }
 
 interface Owner {
@@ -93,6 +93,6 @@ interface Owner {
   readonly name: string;
 }
 
-export function ownersOf({ metadata }: KubeObject): readonly Owner[] {
+export function ownersOf({ metadata }: Manifest): readonly Owner[] {
   return (metadata["ownerReferences"] ?? []) as readonly Owner[];
 }

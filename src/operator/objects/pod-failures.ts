@@ -1,6 +1,5 @@
 /** Why a pod fails, in the words of its container or of Kubernetes' Events. */
-import { KubeError, EVENT, type KubeClient, type KubeObject } from "../../kube/index.ts";
-import { statusOf } from "./pod-status.ts";
+import { EVENT, KubeError, statusOf, type KubeClient, type KubeObject } from "../../kube/index.ts";
 
 /** What each line of a command's error begins with. */
 const ERROR_PREFIX = "ensemble: ";
@@ -31,11 +30,10 @@ export async function findMountFailure(
   if (!isBeingCreated(pod)) return null;
   const { namespace = "", uid, creationTimestamp } = pod.metadata;
   if (wallMs - Date.parse(String(creationTimestamp)) < MOUNTING_MS) return null;
-  const events = await readEvents(
-    client,
-    namespace,
-    `reason=FailedMount,involvedObject.uid=${uid}`,
+  const reads = ["FailedAttachVolume", "FailedMount"].map((reason) =>
+    readEvents(client, namespace, `reason=${reason},involvedObject.uid=${uid}`),
   );
+  const events = (await Promise.all(reads)).flat();
   return events.at(-1)?.message ?? null;
 }
 

@@ -8,7 +8,9 @@ import {
   CONFIG_MAP,
   POD,
   CLAIM,
+  DEPLOYMENT,
   ENDPOINT_SLICE,
+  JOB,
   SERVICE,
 } from "../../kube/index.ts";
 import type { CachedType, Manifest, ObjectName, ResourceType } from "../../kube/index.ts";
@@ -72,8 +74,8 @@ export const CACHED_TYPES: readonly CachedType[] = [
 ];
 
 /** Returns the type of an object that is applied as a child. */
-export function childType({ kind }: Manifest): ResourceType {
-  const type = [...CHILDREN, ...UNWATCHED].find((candidate) => candidate.kind === kind);
+export function childType({ kind }: Pick<Manifest, "kind">): ResourceType {
+  const type = [...CHILDREN, ...UNWATCHED, DEPLOYMENT, JOB].find((one) => one.kind === kind);
   return assertDefined(type, "A child is of a known kind");
 }
 

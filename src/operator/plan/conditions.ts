@@ -306,6 +306,8 @@ function isMembershipAsWanted(
   const target = sidsOf(sizes, observed.recorded.firstSid);
   return (
     voters.length === wanted.replicas &&
+    (observed.children.sizes.members ?? 0) <= sizes.members &&
+    (observed.children.sizes.observers ?? 0) <= sizes.observers &&
     sids.size === target.length &&
     target.every((sid) => sids.has(sid))
   );

@@ -153,6 +153,21 @@ export type EnsembleAction =
       readonly name: string;
       readonly uid: string;
     }
+  /** Try to run a pod like a member's, but not on these nodes and not in these zones. */
+  | {
+      readonly kind: "placeProbe";
+      readonly sid: number;
+      readonly question: string;
+      readonly nodes: readonly string[];
+      readonly zones: readonly string[];
+    }
+  /** Mark a claim as a user does who wants its member moved. */
+  | { readonly kind: "requestMove"; readonly sid: number }
+  /**
+   * Make a member's volumes outlive their claims; reserve those that have for its next claims; or
+   * leave them to their own reclaim policy again.
+   */
+  | { readonly kind: "keepVolumes" | "recallVolumes" | "releaseVolumes"; readonly sid: number }
   /** Record on a claim which ensemble's data its volume has, for anyone who finds the claim. */
   | {
       readonly kind: "markClaim";

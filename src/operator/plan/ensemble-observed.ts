@@ -113,6 +113,8 @@ export interface ObservedChildren {
   readonly sizes: { readonly members: number | null; readonly observers: number | null };
   /** The StatefulSets that create smaller volumes than wanted. An update cannot change that. */
   readonly outgrown: readonly Component[];
+  /** The same for those that give claims other labels or annotations. @default none */
+  readonly mislabelled?: readonly Component[];
 }
 
 /** The committed membership of the ensemble. */
@@ -149,6 +151,8 @@ export interface ObservedPod {
   readonly isAbandoned?: boolean;
   /** True if a claim that it needs does not exist. */
   readonly lacksClaim?: boolean;
+  /** Its age while it has no node; absent if an earlier pod may have used its new claims. */
+  readonly unplacedForMs?: number | undefined;
   /** Whether Kubernetes sends clients to it. */
   readonly isReady: boolean;
   /** Restarts of its container. */
@@ -190,6 +194,8 @@ export interface ObservedClaim {
   readonly growth: ClaimGrowth;
   /** True if the user has asked to move the member, which gives up this volume. */
   readonly isToMove?: boolean;
+  /** Whether its volume would outlive it; absent if the operator cannot bring that about. */
+  readonly isKept?: boolean | undefined;
   /** The id of the ensemble's first voting member, also marked there; 1 unless it was imported. */
   readonly firstSid: number;
 }
@@ -295,6 +301,22 @@ export interface ObservedNode {
   readonly podUid: string | null;
 }
 
+/** The volumes that a member had before its claims were deleted. */
+export interface FormerVolumes {
+  readonly isNodeReady: boolean;
+  /** Whether the member's next claims get them. */
+  readonly isRecalled: boolean;
+}
+
+/** A pod that finds out whether a node can run a member. */
+export interface ObservedProbe {
+  /** What it was asked; empty if the specification has changed since. */
+  readonly question: string;
+  readonly hasRun: boolean;
+  /** Why it has not, in the words of Kubernetes; null if that is unknown. */
+  readonly problem: string | null;
+}
+
 export interface ObservedMember {
   readonly sid: number;
   readonly pod: ObservedPod | null;
@@ -302,6 +324,8 @@ export interface ObservedMember {
   readonly claims: readonly ObservedClaim[];
   /** Absent if it has none, and outside Kubernetes. */
   readonly node?: ObservedNode | undefined;
+  readonly former?: FormerVolumes | undefined;
+  readonly probe?: ObservedProbe | undefined;
   /** Null if it did not answer. */
   readonly report: ObservedReport | null;
   /** The zxid of the last transaction that it was known to have, if that was recorded. */
@@ -324,6 +348,8 @@ export interface EnsembleObserved {
   readonly isDownForLong?: boolean;
   /** Hand-overs that failed in a row under the present leader. */
   readonly failedHandOvers: number;
+  /** The moves that this operator has asked for by itself. @default 0 */
+  readonly ownMoves?: number;
   /** What can be imported; null once anything was created, or if no import is requested. */
   readonly importable: ImportReading | null;
   /** Absent if the ensemble neither has TLS nor will get it. */

@@ -69,6 +69,10 @@ export interface EnsembleWanted {
   readonly recovery: RecoveryConsent | null;
   /** The time after which a member on a lost node is replaced. @default null, for never */
   readonly replaceAfterMs?: number | null;
+  /** Whether a replacement may leave the quorum dependent on one place. @default false */
+  readonly allowsCrowding?: boolean;
+  /** How long a new pod may wait for a node, while the former volume could serve. @default ever */
+  readonly progressDeadlineMs?: number;
   /** Whether the user accepts that the quorum depends on one zone. @default false */
   readonly ignoresZones?: boolean;
   /** Absent where the adapter offers no TLS. */

@@ -12,6 +12,15 @@ export function isFencedByAny({ observed }: EnsembleView, uid: string | null): b
   return uid !== null && observed.members.some(({ report }) => report?.fenced?.includes(uid));
 }
 
+/** Whether the replacement of a member's pod has begun. A pod's own fence does not show that. */
+export function isFencedByOthers(
+  { observed }: EnsembleView,
+  { sid, pod }: ObservedMember,
+): boolean {
+  const others = observed.members.filter((member) => member.sid !== sid);
+  return pod !== null && others.some(({ report }) => report?.fenced?.includes(pod.uid));
+}
+
 /** Whether all members that serve can keep pods out. */
 export function canFence(view: EnsembleView): boolean {
   return servingMembers(view).every(({ report }) => report?.fenced !== undefined);

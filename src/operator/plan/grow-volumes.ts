@@ -8,8 +8,15 @@
  * replaced like those that are out of date (`roll.ts`).
  */
 import type { EnsembleStep } from "./ensemble-action.ts";
-import type { ClaimGrowth, ObservedMember } from "./ensemble-observed.ts";
-import { isHealthy, membersToBe, nameMembers, sidsOf, type EnsembleView } from "./ensemble-view.ts";
+import type { ClaimGrowth, Component, ObservedMember } from "./ensemble-observed.ts";
+import {
+  componentOf,
+  isHealthy,
+  membersToBe,
+  nameMembers,
+  sidsOf,
+  type EnsembleView,
+} from "./ensemble-view.ts";
 import { outdatedMembers } from "./roll.ts";
 
 /** Grows a claim whose volume is smaller than wanted; null if there is none that can grow. */
@@ -35,6 +42,22 @@ export function planTemplateGrowth(view: EnsembleView): EnsembleStep | null {
   if (component === undefined || !isAtRest(view)) return null;
   const reason = `New volumes of the ${component} must be larger`;
   return { action: { kind: "orphanPods", component }, reason, progress: "ResizingVolumes" };
+}
+
+/**
+ * Deletes a StatefulSet that gives claims other labels or annotations than are wanted. A policy may
+ * refuse its claims, so this does not wait for a member that has neither a pod nor a claim.
+ */
+export function planTemplateLabels(view: EnsembleView): EnsembleStep | null {
+  const { mislabelled = [], isSettled } = view.observed.children;
+  const isRefused = (component: Component): boolean =>
+    membersToBe(view).some(
+      ({ sid, pod, claims }) => componentOf(sid) === component && !pod && claims.length === 0,
+    );
+  const component = mislabelled.find((one) => isAtRest(view) || (isSettled && isRefused(one)));
+  if (component === undefined) return null;
+  const reason = `New claims of the ${component} must get spec.commonMetadata`;
+  return { action: { kind: "orphanPods", component }, reason, progress: "Rolling" };
 }
 
 function isAtRest(view: EnsembleView): boolean {

@@ -1,11 +1,9 @@
 /** Describes what fails together: lost nodes, and nodes or zones that the quorum depends on. */
-import { isMajority } from "../../base/index.ts";
 import type { ConditionFact } from "../api/conditions.ts";
 import type { ObservedMember } from "./ensemble-observed.ts";
 import { memberOf, nameMembers, sidsOf, type EnsembleView } from "./ensemble-view.ts";
 import { findBlocker, isStranded, type Blocker } from "./relocate.ts";
-
-const VOTERS_MIN = 3;
+import { VOTERS_MIN, findCrowd } from "./room.ts";
 
 /** Returns sentences about the lost nodes, and what happens next; null if no node is lost. */
 export function describeLostNodes(view: EnsembleView): string | null {
@@ -16,11 +14,15 @@ export function describeLostNodes(view: EnsembleView): string | null {
     Map.groupBy(lost, ({ node }) => node.name),
     ([node, members]) => `Node ${node} is lost, with ${namesOf(view, members)}`,
   );
-  const outlooks = new Set(lost.map((one) => describeOutlook(view, findBlocker(view, one))));
+  const outlooks = new Set(lost.map((one) => describeOutlook(view, one, findBlocker(view, one))));
   return [...places, ...outlooks].join(". ");
 }
 
-function describeOutlook({ wanted }: EnsembleView, blocker: Blocker | null): string {
+function describeOutlook(
+  { wanted }: EnsembleView,
+  { probe }: ObservedMember,
+  blocker: Blocker | null,
+): string {
   if (wanted.isPaused) return "No member is replaced while the ensemble is paused";
   switch (blocker) {
     case "notAsked":
@@ -34,6 +36,12 @@ function describeOutlook({ wanted }: EnsembleView, blocker: Blocker | null): str
         "A pod of this version cannot be fenced: if the node is certainly off, delete the " +
         "member's claims, and its pod by force"
       );
+    case "noRoom": {
+      const where = wanted.allowsCrowding === true ? "" : " that no quorum would depend on";
+      const problem = probe?.problem ? ` (${probe.problem})` : "";
+      const way = where && ", or set spec.placement.allowMajorityInOnePlace";
+      return `A member keeps its volume until a node${where} has room${problem}: add one${way}`;
+    }
     case null:
       return "The replacement is under way";
   }
@@ -48,10 +56,13 @@ export function describeTolerance(view: EnsembleView): ConditionFact<"FaultToler
   if (voters.length < VOTERS_MIN) {
     return { reason: "TooFewVoters", message: "With fewer than three voters, each is needed" };
   }
-  const onNode = findCrowd(view, voters, "node");
-  if (onNode !== null) return { reason: "MajorityOnNode", message: onNode };
-  const inZone = wanted.ignoresZones === true ? null : findCrowd(view, voters, "zone");
-  if (inZone !== null) return { reason: "MajorityInZone", message: inZone };
+  const crowd = findCrowd(view, voters);
+  if (crowd !== null) {
+    const { kind, place, members } = crowd;
+    const whom = namesOf(view, members);
+    const message = `The loss of ${kind} ${place} stops the service: it has ${whom}`;
+    return { reason: kind === "node" ? "MajorityOnNode" : "MajorityInZone", message };
+  }
   const unplaced = voters.filter(({ node }) => node === undefined);
   if (unplaced.length > 0) {
     return { reason: "NotPlaced", message: `No node is known for ${namesOf(view, unplaced)}` };
@@ -71,20 +82,6 @@ export function describeTolerance(view: EnsembleView): ConditionFact<"FaultToler
     return { reason: "ZonesUnknown", message: `No zone is known for ${namesOf(view, zoneless)}` };
   }
   return { reason: "SpreadOverZones", message: "Each zone has a minority of the voters" };
-}
-
-/** Describes the node or zone without which no quorum is left; null if there is none. */
-function findCrowd(
-  view: EnsembleView,
-  voters: readonly ObservedMember[],
-  kind: "node" | "zone",
-): string | null {
-  const placeOf = ({ node }: ObservedMember) => (kind === "node" ? node?.name : node?.zone) ?? null;
-  for (const [place, members] of Map.groupBy(voters, placeOf)) {
-    if (place === null || isMajority(voters.length - members.length, voters.length)) continue;
-    return `The loss of ${kind} ${place} stops the service: it has ${namesOf(view, members)}`;
-  }
-  return null;
 }
 
 function namesOf(view: EnsembleView, members: readonly ObservedMember[]): string {

@@ -22,6 +22,8 @@
  * 8. A pod is removed without its node's word only after the leader and a majority have fenced it.
  * 9. No member is changed while it is known that members could not start again.
  * 10. Volumes that were copied from another `Ensemble` serve only under a new identity.
+ * 11. A lost member is replaced only if a node has room for it. Its volume outlives its claim until
+ *     the new one has all data.
  */
 import { findUnmarked, planRenewalMark } from "./adopt.ts";
 import { planCertificates } from "./certificates.ts";
@@ -34,7 +36,8 @@ import type { EnsembleView } from "./ensemble-view.ts";
 import type { EnsembleWanted } from "./ensemble-wanted.ts";
 import { withFencesFirst } from "./fence.ts";
 import { planBeginning, planFormation, planFormed } from "./form.ts";
-import { planClaimGrowth, planTemplateGrowth, planVolumes } from "./grow-volumes.ts";
+import { planClaimGrowth, planTemplateGrowth, planTemplateLabels } from "./grow-volumes.ts";
+import { planVolumes } from "./grow-volumes.ts";
 import { planHealing } from "./heal.ts";
 import { planHibernation } from "./hibernate.ts";
 import { describeHold, planHold } from "./hold.ts";
@@ -47,12 +50,13 @@ import {
 } from "./import.ts";
 import { planRebalance } from "./rebalance.ts";
 import { planRecovered, planRecovery, planStop, planSurvivor } from "./recover.ts";
-import { planRelocation } from "./relocate.ts";
+import { findProbing, planRelocation } from "./relocate.ts";
 import { describeStaging, planFailedPod, planRestore } from "./restore.ts";
 import { planDeletion, planRetirement } from "./retire.ts";
 import { planReplacement, planRoll } from "./roll.ts";
 import { planFirstSaslStep, planSaslBeginning, planSaslStep } from "./sasl-steps.ts";
 import { planSizeCorrection, planScaling, planShrinking } from "./scale.ts";
+import { planSpread } from "./spread.ts";
 import { planTlsBeginning, planTlsStage } from "./tls-stages.ts";
 
 /** A part of the planner: returns a step if it has one to ask for. */
@@ -63,6 +67,7 @@ const FORMING: readonly Part[] = [
   planFormed,
   planChildren,
   planClaimGrowth,
+  planTemplateLabels,
   planHibernation,
   planSizes,
   planReplacement,
@@ -72,6 +77,7 @@ const IMPORTING: readonly Part[] = [
   planImported,
   planChildren,
   planClaimGrowth,
+  planTemplateLabels,
   planSizeCorrection,
   planSizes,
   planReplacement,
@@ -102,6 +108,7 @@ const RUNNING: readonly Part[] = [
   planRecovery,
   planChildren,
   planClaimGrowth,
+  planTemplateLabels,
   planSizeCorrection,
   planRelocation,
   planHibernation,
@@ -139,7 +146,10 @@ export function planEnsemble(wanted: EnsembleWanted, observed: EnsembleObserved)
   if (marking !== null) return { ...step, action: marking };
   if (wanted.isPaused) return step;
   const next = withTls(view, withStaging(view, step));
-  return (next.progress === "AsWanted" && isIdle(next) ? planRebalance(view) : null) ?? next;
+  if (!isIdle(next)) return next;
+  if (next.progress === "AsWanted") return planSpread(view, next) ?? planRebalance(view) ?? next;
+  const probing = phase === "Running" && describeHold(view) === null ? findProbing(view) : null;
+  return probing === null ? next : { ...next, action: probing };
 }
 
 /** A restore that waits for members holds up no repair, but it is what the user waits for. */

@@ -4,7 +4,8 @@
  * membership. It votes again when it has all data.
  *
  * A node that is lost may only be cut off, and run the old pod with the old volume. So the order
- * is: fence the pod, delete the claims, and only then remove the pod without its node's word.
+ * is: find room, keep the volumes, fence the pod, delete the claims, and only then remove the pod
+ * without its node's word.
  */
 import { isMajority } from "../../base/index.ts";
 import type { EnsembleStep } from "./ensemble-action.ts";
@@ -23,9 +24,11 @@ import {
   nameMembers,
   type EnsembleView,
 } from "./ensemble-view.ts";
-import { canFence, isFencedByAny, planFence } from "./fence.ts";
+import { canFence, isFencedByAny, isFencedByOthers, planFence } from "./fence.ts";
+import { hasKeptVolumes, planKeeping, planRecall, planRelease } from "./former-volumes.ts";
 import { planHandOver } from "./hand-over.ts";
 import { endingMembers } from "./roll.ts";
+import { hasRoom, probingFor, type Probing } from "./room.ts";
 
 /** A member with a pod, and the node that it depends on. */
 interface Placed extends ObservedMember {
@@ -34,32 +37,65 @@ interface Placed extends ObservedMember {
 }
 
 /** Why a member on a lost node is not replaced now. */
-export type Blocker = "notAsked" | "tooEarly" | "noMajority" | "noFence";
+export type Blocker = "notAsked" | "tooEarly" | "noMajority" | "noFence" | "noRoom";
 
 /** Returns the next step for members that must leave their nodes; null if there is none now. */
 export function planRelocation(view: EnsembleView): EnsembleStep | null {
-  if (view.leader === null) return planReturn(view);
   for (const member of view.observed.members) {
-    const step = isStranded(view, member) ? planRescue(view, member) : planMove(view, member);
+    const step = planRecall(view, member) ?? planReturn(view, member) ?? planLeaving(view, member);
     if (step !== null) return step;
   }
   return null;
 }
 
+function planLeaving(view: EnsembleView, member: ObservedMember): EnsembleStep | null {
+  if (view.leader === null) return null;
+  // A member on a lost node may still serve. Its volumes stay kept.
+  const isGoing = isStranded(view, member) || (isToMove(member) && member.former === undefined);
+  const release = isGoing && isStaying(view, member) ? null : planRelease(view, member);
+  return release ?? (isStranded(view, member) ? planRescue(view, member) : planMove(view, member));
+}
+
 /**
- * Without a quorum, a replacement cannot go on, and the volume may be needed. If the node is back,
- * its kubelet ends the fenced pod, and a new pod takes part with that volume.
+ * Ends a fenced pod whose node is back. The next one takes part with the same volume, or gets it
+ * back if the claim was deleted.
  */
-function planReturn(view: EnsembleView): EnsembleStep | null {
-  for (const member of view.observed.members) {
-    const { sid, pod, node } = member;
-    if (pod === null || pod.state === "terminating" || node?.state !== "ready") continue;
-    if (!isFencedByAny(view, pod.uid) || isVolumeLeaving(member)) continue;
-    const action = { kind: "deletePod", sid, uid: pod.uid, reason: "Fenced" } as const;
-    const reason = `${nameMembers(view, [sid])} is fenced, but a quorum may need its volume`;
-    return { action, reason, progress: "Healing" };
-  }
-  return null;
+function planReturn(view: EnsembleView, member: ObservedMember): EnsembleStep | null {
+  const { sid, pod, node, claims } = member;
+  if (pod === null || pod.state === "terminating" || node?.state !== "ready") return null;
+  if (!isFencedByAny(view, pod.uid) || member.former?.isRecalled === true) return null;
+  const isNeeded = view.leader === null && claims.every(({ isKept }) => isKept === true);
+  if (isVolumeLeaving(member) && !isNeeded) return null;
+  if (isToMove(member) && view.leader !== null) return null;
+  const action = { kind: "deletePod", sid, uid: pod.uid, reason: "Fenced" } as const;
+  const reason = `${nameMembers(view, [sid])} is fenced, but its node is back`;
+  return { action, reason, progress: "Healing" };
+}
+
+/**
+ * Returns the probe that a member on a lost node lacks; null if none does. It is placed when
+ * nothing else can be done, so a refused one holds up nothing.
+ */
+export function findProbing(view: EnsembleView): Probing | null {
+  if (view.leader === null || isAnyOnItsWay(view)) return null;
+  const waiting = view.observed.members.filter(
+    (member) => isStranded(view, member) && findBlocker(view, member) === "noRoom",
+  );
+  const unasked = waiting
+    .map((member) => [member, probingFor(view, member, null)] as const)
+    .find(([{ probe }, { question }]) => probe?.question !== question);
+  return unasked?.[1] ?? null;
+}
+
+/** Whether a member will take room that a probe may have found too. */
+function isAnyOnItsWay(view: EnsembleView): boolean {
+  return membersToBe(view).some((member) =>
+    isStranded(view, member)
+      ? isFencedByOthers(view, member)
+      : member.pod === null
+        ? hasKeptVolumes(member) || member.claims.length === 0
+        : member.pod.uid !== member.node?.podUid,
+  );
 }
 
 /** Whether a member cannot come back unless its node does, or was fenced for that reason. */
@@ -68,7 +104,7 @@ export function isStranded(view: EnsembleView, member: ObservedMember): member i
   if (pod === null || node === undefined) return false;
   // The pod may follow its volume to another node.
   if (pod.uid !== node.podUid) return node.state === "lost" && pod.trouble === "unschedulable";
-  if (node.state === "lost" || isFencedByAny(view, pod.uid)) return true;
+  if (node.state === "lost" || isFencedByOthers(view, member)) return true;
   return node.state === "unknown" && isToMove(member) && pod.state === "terminating" && !report;
 }
 
@@ -76,13 +112,16 @@ export function isStranded(view: EnsembleView, member: ObservedMember): member i
 export function findBlocker(view: EnsembleView, member: Placed): Blocker | null {
   const { replaceAfterMs = null } = view.wanted;
   const { pod, node } = member;
-  if (!isToMove(member) && !isFencedByAny(view, pod.uid)) {
+  const isDecided = isToMove(member) || isFencedByOthers(view, member);
+  if (!isDecided) {
     if (replaceAfterMs === null) return "notAsked";
     if (node.lostForMs < replaceAfterMs) return "tooEarly";
   }
   if (!isDataElsewhere(view, member.sid)) return "noMajority";
   const isUnfit = pod.uid === node.podUid && pod.canBeFenced !== true;
-  return isUnfit || !canFence(view) ? "noFence" : null;
+  if (isUnfit || !canFence(view)) return "noFence";
+  if (isDecided || !isStaying(view, member)) return null;
+  return hasRoom(member, probingFor(view, member, null)) && !isAnyOnItsWay(view) ? null : "noRoom";
 }
 
 function planRescue(view: EnsembleView, member: Placed): EnsembleStep | null {
@@ -96,14 +135,18 @@ function planRescue(view: EnsembleView, member: Placed): EnsembleStep | null {
     const why = `${name} leads on the lost node ${node.name}, so another member takes over`;
     return planHandOver(view, sid, { reason: why, progress: "Healing", mayLead: () => true });
   }
-  if (blocker !== null) return null;
-  const fence = node.podUid === null ? null : planFence(view, node.podUid, reason);
-  if (fence !== null) return fence;
+  // The node is back, and its kubelet ends the pod.
+  const isBack = node.state === "ready" && !isToMove(member) && !isVolumeLeaving(member);
+  if (blocker !== null || isBack) return null;
   const isPlaced = pod.uid === node.podUid;
   // The volumes of a member that has left are a matter of the retention.
-  const isStaying = membersToBe(view).some((one) => one.sid === sid);
-  const claim = nextClaim(claims.filter(({ ensembleUid }) => isPlaced || ensembleUid !== null));
-  if (isStaying && claim !== undefined) return deleteClaim(sid, claim, reason);
+  const used = claims.filter((one) => isPlaced || one.ensembleUid !== null || one.isKept === true);
+  const claim = isStaying(view, member) ? nextClaim(used) : undefined;
+  const first =
+    planKeeping(member, claim, reason) ??
+    (node.podUid === null ? null : planFence(view, node.podUid, reason));
+  if (first !== null) return first;
+  if (claim !== undefined) return deleteClaim(sid, claim, reason);
   if (!isPlaced) return planNewClaims(view, member);
   if (pod.isAbandoned === true) return null;
   return { action: { kind: "abandonPod", sid, uid: pod.uid }, reason, progress: "Healing" };
@@ -120,7 +163,9 @@ function planMove(view: EnsembleView, member: ObservedMember): EnsembleStep | nu
   const leaving = view.observed.members.filter(isVolumeLeaving).map((one) => one.sid);
   const others = [...awaitedVoters(view), ...endingMembers(view), ...leaving];
   if (others.some((other) => other !== sid) || !isDataElsewhere(view, sid)) return null;
-  return deleteClaim(sid, claim, `${nameMembers(view, [sid])} is asked to move`);
+  const reason = `${nameMembers(view, [sid])} is asked to move`;
+  const keeping = isStaying(view, member) ? planKeeping(member, claim, reason) : null;
+  return keeping ?? deleteClaim(sid, claim, reason);
 }
 
 /** A pod without a node does not hold its claims. Only a new pod is sure to get new ones. */
@@ -139,13 +184,20 @@ function isDataElsewhere(view: EnsembleView, sid: number): boolean {
   return isMajority(keeping.length, voters.length);
 }
 
+function isStaying(view: EnsembleView, { sid }: ObservedMember): boolean {
+  return membersToBe(view).some((one) => one.sid === sid);
+}
+
 function isToMove({ claims }: ObservedMember): boolean {
   return claims.some((claim) => claim.isToMove === true);
 }
 
 /** Returns a claim to delete. One with the request to move goes last, so that it is not lost. */
 function nextClaim(claims: readonly ObservedClaim[]): ObservedClaim | undefined {
-  const left = claims.filter(({ state }) => state !== "terminating");
+  // Beside a kept claim, any other one is new.
+  const hasKept = claims.some(({ isKept }) => isKept === true);
+  const isOld = (claim: ObservedClaim): boolean => !hasKept || claim.isKept === true;
+  const left = claims.filter((one) => one.state !== "terminating" && (isOld(one) || one.isToMove));
   return left.find((claim) => claim.isToMove !== true) ?? left[0];
 }
 

@@ -5,6 +5,7 @@
 import type { EnsembleStep } from "./ensemble-action.ts";
 import type { Component, ObservedMember } from "./ensemble-observed.ts";
 import { isCommitted, nameMembers, sidsOf, type EnsembleView } from "./ensemble-view.ts";
+import { hasKeptVolumes } from "./former-volumes.ts";
 import { planWithdrawal } from "./import.ts";
 
 const COMPONENTS: readonly Component[] = ["observers", "members"];
@@ -41,6 +42,11 @@ export function planDeletion(view: EnsembleView): EnsembleStep {
   if (observed.members.some(({ pod }) => pod !== null)) {
     const reason = "The members must stop before their volumes are deleted";
     return { action: { kind: "wait" }, reason, progress };
+  }
+  const keeping = observed.members.find(hasKeptVolumes);
+  if (keeping !== undefined) {
+    const reason = "The volumes are deleted with the ensemble";
+    return { action: { kind: "releaseVolumes", sid: keeping.sid }, reason, progress };
   }
   const step = deleteClaimOf(view, observed.members, progress);
   if (step !== null) return step;

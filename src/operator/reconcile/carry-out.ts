@@ -11,11 +11,20 @@ import type { MemberAccess } from "../members/member-access.ts";
 import type { AppliedChildren } from "../objects/applied-children.ts";
 import { putChild } from "../objects/child-writer.ts";
 import { removeFinalizer } from "../objects/finalizer.ts";
-import { MARK_MANAGER } from "../objects/resources.ts";
+import { MARK_MANAGER, MOVE } from "../objects/resources.ts";
 import type { EnsembleAction } from "../plan/ensemble-action.ts";
 import type { Component, Sizes } from "../plan/ensemble-observed.ts";
+import { memberOf } from "../plan/ensemble-view.ts";
 import type { GrowthRefusals } from "./children/growth-refusals.ts";
+import {
+  recallVolume,
+  releaseVolume,
+  volumeNameOf,
+  type KeptVolume,
+  type KeptVolumes,
+} from "./children/kept-volumes.ts";
 import { compareChildren, isVital, liveOf } from "./children/live-children.ts";
+import { deleteProbe, placeProbe } from "./children/probes.ts";
 import { growClaim } from "./children/volumes.ts";
 import { formatMarks } from "./observe/claim-marks.ts";
 import type { Observation } from "./observe/observe.ts";
@@ -26,6 +35,7 @@ export interface CarryOutOptions {
   readonly members: MemberAccess;
   readonly applied: AppliedChildren;
   readonly refusals: GrowthRefusals;
+  readonly keptVolumes: KeptVolumes;
   /** The time of day. */
   readonly wallMs: number;
 }
@@ -70,7 +80,17 @@ export async function carryOut(
     case "deletePod":
     case "abandonPod":
       return deletePod(observation, action, options);
+    case "placeProbe":
+      return placeProbe(observation, action, options);
+    case "requestMove":
+    case "keepVolumes":
+    case "recallVolumes":
+    case "releaseVolumes":
+      return changeVolumes(observation, action, options);
     case "deleteClaim": {
+      // A sidecar may keep a probe's pod in the room that it has found.
+      const { probe } = memberOf(observation.observed, action.sid);
+      if (probe !== undefined) await deleteProbe(observation, action.sid, options);
       const { namespace } = ensemble.metadata;
       return options.client.delete(CLAIM, { namespace, name: action.name }, { uid: action.uid });
     }
@@ -101,14 +121,12 @@ async function applyChildren(
   { sizes, isFounding }: { readonly sizes: Sizes; readonly isFounding: boolean },
   options: CarryOutOptions,
 ): Promise<void> {
-  const { live, observed, ensemble, object } = observation;
+  const { live, observed, ensemble } = observation;
   const { committed } = observed;
   const context = { live, committed };
   const { wanted } = compareChildren(observation, context, { sizes, isFounding });
-  const owner = { ensemble, uid: object.metadata.uid };
   for (const child of wanted.filter((one) => isVital(one, ensemble))) {
-    const there = liveOf(live, child);
-    if (!options.applied.isApplied(child, there)) await putChild(child, there, owner, options);
+    await putChild(child, liveOf(live, child), options);
   }
 }
 
@@ -122,8 +140,7 @@ async function resize(
   action: Extract<OutwardAction, { readonly kind: "resizeStatefulSet" }>,
   options: CarryOutOptions,
 ): Promise<void> {
-  const { live, observed, ensemble, object } = observation;
-  const owner = { ensemble, uid: object.metadata.uid };
+  const { live, observed, ensemble } = observation;
   const { committed, children } = observed;
   const { members, observers } = children.sizes;
   const sizes = { members: members ?? 0, observers: observers ?? 0 };
@@ -135,9 +152,9 @@ async function resize(
   const set = live.sets[action.component];
   for (const child of wanted.filter((one) => isVital(one, ensemble))) {
     const isIt = child.kind === "StatefulSet" && child.metadata.name === set?.metadata.name;
-    if (isIt) await putChild(child, set, owner, options);
+    if (isIt) await putChild(child, set, options);
     else if (child.kind === "ConfigMap" && action.replicas > action.fromReplicas) {
-      await putChild(child, live.configMap, owner, options);
+      await putChild(child, live.configMap, options);
     }
   }
 }
@@ -152,6 +169,30 @@ async function deletePod(
   if (resourceVersion === undefined) throw new KubeError("CONFLICT", "The pod is gone already");
   const options = { uid, resourceVersion, ...(kind === "abandonPod" && { gracePeriodSeconds: 0 }) };
   await client.delete(POD, { namespace, name: podName(ensemble, sid) }, options);
+}
+
+async function changeVolumes(
+  { observed, ensemble, claims, kept }: Observation,
+  { kind, sid }: { readonly kind: OutwardAction["kind"]; readonly sid: number },
+  { client, keptVolumes }: CarryOutOptions,
+): Promise<void> {
+  const member = memberOf(observed, sid);
+  const unkept = member.claims.filter(({ isKept, state }) => isKept !== true && state === "bound");
+  const own = claims.filter(({ metadata }) => unkept.some(({ uid }) => uid === metadata.uid));
+  if (kind === "requestMove") {
+    const { metadata } = assertDefined(own[0], "A member that serves has a claim");
+    const path = `/metadata/annotations/${MOVE.replace("/", "~1")}`;
+    await client.patch(CLAIM, metadata, [{ op: "add", path, value: "true" }]);
+  }
+  for (const claim of kind === "keepVolumes" ? own : []) {
+    await keptVolumes.keep(client, ensemble, claim, { sid, node: member.node?.name ?? "" });
+  }
+  const isInUse = ({ object }: KeptVolume): boolean =>
+    claims.some((claim) => volumeNameOf(claim) === object.metadata.name);
+  for (const volume of kept.filter((one) => one.sid === sid)) {
+    if (kind === "recallVolumes" && !isInUse(volume)) await recallVolume(client, volume);
+    if (kind === "releaseVolumes") await releaseVolume(client, volume);
+  }
 }
 
 async function markClaim(

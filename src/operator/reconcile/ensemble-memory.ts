@@ -9,6 +9,7 @@ import { AppliedChildren } from "../objects/applied-children.ts";
 import { hasQuorum, type EnsembleView } from "../plan/ensemble-view.ts";
 import type { ChildTrouble, PutAside } from "./children/child-trouble.ts";
 import { GrowthRefusals } from "./children/growth-refusals.ts";
+import { KeptVolumes } from "./children/kept-volumes.ts";
 import type { ImportLogin } from "./observe/import-secret.ts";
 import { KnownFiles } from "./observe/known-files.ts";
 
@@ -29,6 +30,9 @@ export interface EnsembleMemory {
   /** Since when each reconcile has failed before it had a status; null if the last one had one. */
   failingSinceMs: number | null;
   readonly failedHandOvers: FailedHandOvers;
+  /** The moves that the operator has asked for by itself. */
+  ownMoves: number;
+  readonly keptVolumes: KeptVolumes;
   readonly membership: KnownMembership;
   /** Since when no quorum has served, by the monotonic clock; null while a quorum serves. */
   quorumMissedSinceMs: number | null;
@@ -38,6 +42,8 @@ export interface EnsembleMemory {
   readonly refusals: GrowthRefusals;
   /** The last applied unwatched objects, by kind; null for a kind that is not wanted. */
   readonly unwatched: Map<string, string | null>;
+  /** The `commonMetadata` that all Secrets are known to have, as JSON; null if none is. */
+  labelledWith: string | null;
   /** Optional children that could not be created or changed, by kind and name. */
   readonly putAside: Map<string, PutAside>;
   /** The other operator that manages the ensemble; null if this operator does. */
@@ -65,11 +71,14 @@ export class EnsembleMemories {
       statusWrittenMs: -Infinity,
       failingSinceMs: null,
       failedHandOvers: new FailedHandOvers(),
+      ownMoves: 0,
+      keptVolumes: new KeptVolumes(),
       membership: new KnownMembership(),
       quorumMissedSinceMs: null,
       waitingSinceMs: null,
       refusals: new GrowthRefusals(),
       unwatched: new Map(),
+      labelledWith: null,
       putAside: new Map(),
       leftTo: null,
       vitalTrouble: null,

@@ -1,4 +1,5 @@
 /** Decides whether an object is new, so that `spec.placement` is on unless it says otherwise. */
+import { podSpecOf } from "../../kube/index.ts";
 import { zoneSpread } from "../desired/placement.ts";
 import { componentLabels } from "../desired/pod-template.ts";
 import { canonicalJson } from "../objects/canonical-json.ts";
@@ -12,9 +13,7 @@ export function hasPlacementDefaults({ ensemble, observed, pods }: Observation):
   const spread = canonicalJson(zoneSpread(componentLabels(ensemble, "member")));
   return [...pods].every(([sid, pod]) => {
     if (componentOf(sid) !== "members" || isBeingDeleted(pod)) return true;
-    const { topologySpreadConstraints: constraints = [] } = (pod["spec"] ?? {}) as {
-      readonly topologySpreadConstraints?: readonly object[];
-    };
+    const { topologySpreadConstraints: constraints = [] } = podSpecOf(pod);
     return constraints.some((constraint) => canonicalJson(constraint) === spread);
   });
 }

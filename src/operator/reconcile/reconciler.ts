@@ -36,6 +36,7 @@ import {
   rememberWrite,
   type EnsembleMemory,
 } from "./ensemble-memory.ts";
+import { isOvertaken, isRefused, isTaken } from "./failures.ts";
 import { readImportLogin } from "./observe/import-secret.ts";
 import { KnownNodes } from "./observe/known-nodes.ts";
 import { observe, type Observation, type ObserveOptions } from "./observe/observe.ts";
@@ -114,7 +115,7 @@ export class Reconciler {
       memory.leftTo = null;
       return await this.#look(object, memory, signal);
     } catch (error) {
-      if (isTaken(error)) return this.#stall(object, error.message, memory);
+      if (isTaken(error) || isRefused(error)) return this.#stall(object, error, memory);
       if (this.#mayHaveLostRole(error) && this.#options.mayAct()) {
         if (await releaseWithNamespace(this.#options.client, object)) return {};
       }
@@ -226,18 +227,16 @@ export class Reconciler {
     isFresh: boolean,
     signal: AbortSignal,
   ): Promise<Observation> {
-    const { cached, fresh, members, timers } = this.#options;
-    const { failedHandOvers, applied, refusals } = memory;
+    const { cached, fresh, timers } = this.#options;
+    const { failedHandOvers, applied, refusals, keptVolumes, ownMoves } = memory;
     const options: ObserveOptions = {
+      ...this.#options,
+      ...{ applied, refusals, keptVolumes, ownMoves },
       reader: isFresh ? fresh : cached,
-      cached,
-      members,
       nodes: this.#nodes,
-      applied,
       isFresh,
       knownMembership: (reports) => memory.membership.recall(reports),
       failedHandOvers: (leader) => failedHandOvers.under(leader),
-      refusals,
       fileProblems: (needs) => {
         const reading = { fresh, isFresh, nowMs: timers.monotonicMs() };
         return memory.files.problemsOf(subject.ensemble, needs, reading);
@@ -290,15 +289,14 @@ export class Reconciler {
   ): Promise<WorkResult> {
     const { client, members, timers } = this.#options;
     const { action, reason } = step;
-    const { applied, refusals } = memory;
     const { namespace, name } = observation.ensemble.metadata;
     const logger = this.#logger.child({ ensemble: `${namespace}/${name}` });
     this.#checkLead();
     logger.info("Action", { action, reason });
     try {
-      const wallMs = timers.wallMs();
-      const options = { client, members, applied, refusals, wallMs };
+      const options = { ...memory, client, members, wallMs: timers.wallMs() };
       await carryOut(action, observation, options, signal);
+      if (action.kind === "requestMove") memory.ownMoves += 1;
       memory.vitalTrouble = null;
     } catch (error) {
       if (action.kind === "transferLeadership") memory.failedHandOvers.note(action.from);
@@ -306,7 +304,7 @@ export class Reconciler {
       const isOver = isOvertaken(error) || (error instanceof KubeError && error.retriable);
       if (isOver || !(error instanceof Error)) throw error;
       if (isTaken(error)) {
-        memory.vitalTrouble = this.#tellTaken(observation.object, error.message);
+        memory.vitalTrouble = this.#tell(observation.object, error);
         return { requeueAfterMs: AFTER_TAKEN_MS };
       }
       if (error instanceof KubeError) {
@@ -322,14 +320,15 @@ export class Reconciler {
     return { requeueAfterMs: AFTER_ACTION_MS };
   }
 
-  /** Reports that a needed name is taken. Nothing is done until the name is free. */
-  async #stall(object: KubeObject, message: string, memory: EnsembleMemory): Promise<WorkResult> {
-    await this.#statuses.stall(object, this.#tellTaken(object, message), memory);
+  /** Reports that a needed object cannot be made. Nothing is done until it can. */
+  async #stall(object: KubeObject, error: Error, memory: EnsembleMemory): Promise<WorkResult> {
+    await this.#statuses.stall(object, this.#tell(object, error), memory);
     return { requeueAfterMs: AFTER_TAKEN_MS };
   }
 
-  #tellTaken(object: KubeObject, message: string): ChildTrouble {
-    const reason = "NameTaken";
+  #tell(object: KubeObject, error: Error): ChildTrouble {
+    const { message } = error;
+    const reason = isTaken(error) ? "NameTaken" : "ObjectRefused";
     const note = { type: "Warning", reason, action: "ApplyChild", note: message } as const;
     this.#record(object, note);
     return { reason, message };
@@ -373,16 +372,6 @@ export class Reconciler {
     if (this.#options.mayAct()) return;
     throw new KubeError("CANCELLED", "This operator does not lead");
   }
-}
-
-/** Whether the state differs from what was observed, so that the operator must look again. */
-function isOvertaken(error: unknown): boolean {
-  const codes = ["CONFLICT", "ALREADY_EXISTS", "NAMESPACE_TERMINATING"];
-  return error instanceof KubeError && codes.includes(error.code);
-}
-
-function isTaken(error: unknown): error is OperatorError {
-  return error instanceof OperatorError && error.code === "NAME_TAKEN";
 }
 
 /** Whether members are about to apply new settings, which only their own answers can show. */

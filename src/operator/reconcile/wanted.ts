@@ -30,6 +30,8 @@ export function wantedOf({ object, ensemble, restore, defaultImage }: Subject): 
     restore: wantedRestore(ensemble, restore),
     recovery: consentOf(spec),
     replaceAfterMs: replaceAfterSeconds === null ? null : replaceAfterSeconds * 1000,
+    allowsCrowding: spec.placement?.allowMajorityInOnePlace === true,
+    progressDeadlineMs: spec.progressDeadlineSeconds * 1000,
     ignoresZones: spec.placement?.spreadOverZones === false,
     tls: wantedTls(ensemble, imageOf(ensemble, defaultImage) === defaultImage),
     saslStep: saslStepOf(spec.config),

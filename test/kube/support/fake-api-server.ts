@@ -118,8 +118,8 @@ export class FakeApiServer {
   }
 
   /** Creates an object with its own metadata. */
-  create(plural: string, object: Json & { readonly metadata: Json }): void {
-    this.#store(plural, String(object.metadata["namespace"]), object);
+  create(plural: string, object: Json & { readonly metadata: Json }): Stored {
+    return this.#store(plural, String(object.metadata["namespace"]), object);
   }
 
   /** Returns all objects of a kind. */

@@ -27,7 +27,7 @@ export interface Target {
   readonly subresource: string | undefined;
   /** The label selector of a list or watch; empty for all. */
   readonly labels: string;
-  /** The `metadata.name` in the field selector of a list; empty for all. */
+  /** The field selector of a list; empty for all. */
   readonly only: string;
 }
 
@@ -36,8 +36,13 @@ export function isOf(target: Target, { collection, object }: Change): boolean {
   return collection === target.collection && isIn(target, object);
 }
 
-export function isIn({ namespace, labels, only }: Target, { metadata }: Stored): boolean {
-  if (only !== "" && only !== metadata.name) return false;
+export function isIn({ namespace, labels, only }: Target, object: Stored): boolean {
+  const { metadata } = object;
+  const hasField = (one: string): boolean => {
+    const [path = "", value] = one.split("=");
+    return path.split(".").reduce<unknown>((at, key) => (at as Json)?.[key], object) === value;
+  };
+  if (only !== "" && !only.split(",").every(hasField)) return false;
   if (namespace !== undefined && namespace !== metadata.namespace) return false;
   const held = (metadata["labels"] ?? {}) as Json;
   return labels.split(",").every((one) => {
@@ -65,7 +70,8 @@ export function targetOf({ pathname, searchParams }: URL, honoursSelectors: bool
   const [collection = "", name, subresource] = isNamespaced ? rest.slice(2) : rest;
   const labels = honoursSelectors ? (searchParams.get("labelSelector") ?? "") : "";
   const namespace = isNamespaced ? rest[1] : undefined;
-  const [, only = ""] = /^metadata\.name=(.+)$/.exec(searchParams.get("fieldSelector") ?? "") ?? [];
+  const fields = searchParams.get("fieldSelector") ?? "";
+  const only = honoursSelectors || fields.startsWith("metadata.name=") ? fields : "";
   return { collection, name, subresource, namespace, labels, only };
 }
 

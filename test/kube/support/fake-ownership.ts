@@ -11,7 +11,8 @@ import type { Json, Stored } from "./fake-objects.ts";
 interface Ownership extends Json {
   readonly manager: string;
   readonly operation: "Apply" | "Update";
-  readonly fields: readonly string[];
+  /** The paths of the fields, as keys. */
+  readonly fields: Readonly<Record<string, object>>;
 }
 
 /** One operation of a JSON patch. */
@@ -35,30 +36,32 @@ export function applied(held: Stored | undefined, manifest: Stored, manager: str
   const wanted = fieldsOf(manifest);
   const owners = ownersOf(held);
   const isOurs = (one: Ownership): boolean => one.manager === manager && one.operation === "Apply";
-  const before = owners.find(isOurs)?.fields ?? [];
+  const before = Object.keys(owners.find(isOurs)?.fields ?? {});
   const live = held === undefined ? new Map<string, unknown>() : fieldsOf(held);
   // An owner whose value is overruled no longer owns the field.
   const others = owners
     .filter((one) => !isOurs(one))
     .map((one) => ({
       ...one,
-      fields: one.fields.filter(
-        (field) => !wanted.has(field) || isDeepStrictEqual(wanted.get(field), live.get(field)),
+      fields: setOf(
+        Object.keys(one.fields).filter(
+          (field) => !wanted.has(field) || isDeepStrictEqual(wanted.get(field), live.get(field)),
+        ),
       ),
     }));
   for (const field of before) {
-    const isOwned = wanted.has(field) || others.some(({ fields }) => fields.includes(field));
+    const isOwned = wanted.has(field) || others.some(({ fields }) => field in fields);
     if (!isOwned) live.delete(field);
   }
   for (const [field, value] of wanted) live.set(field, value);
-  const own: Ownership = { manager, operation: "Apply", fields: [...wanted.keys()] };
+  const own: Ownership = { manager, operation: "Apply", fields: setOf(wanted.keys()) };
   return withOwners({ ...manifest, ...held }, live, [own, ...others]);
 }
 
 /** Returns the object after a creation without an apply. */
 export function created(manifest: Stored, manager: string): Json {
   const fields = fieldsOf(manifest);
-  const own: Ownership = { manager, operation: "Update", fields: [...fields.keys()] };
+  const own: Ownership = { manager, operation: "Update", fields: setOf(fields.keys()) };
   return withOwners(manifest, fields, [own]);
 }
 
@@ -83,6 +86,10 @@ export function patched(held: Stored, operations: readonly Operation[]): Stored 
     }
   }
   return next;
+}
+
+function setOf(fields: Iterable<string>): Ownership["fields"] {
+  return Object.fromEntries(Array.from(fields, (field) => [field, {}]));
 }
 
 function ownersOf(held: Stored | undefined): readonly Ownership[] {
@@ -115,7 +122,7 @@ function withOwners(
   owners: readonly Ownership[],
 ): Json {
   const { name, namespace, uid, resourceVersion } = metadata as Json;
-  const managedFields = owners.filter((one) => one.fields.length > 0);
+  const managedFields = owners.filter((one) => Object.keys(one.fields).length > 0);
   const identity = { name, namespace, uid, resourceVersion, managedFields };
   const object: Json = { apiVersion, kind, metadata: identity };
   for (const [path, value] of fields) {

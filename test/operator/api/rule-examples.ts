@@ -64,12 +64,20 @@ export const RULE_EXAMPLES: Readonly<Record<string, RuleExample>> = {
     refused: { storage: { logVolume: { size: "2Gi", storageClassName: "fast" } } },
   },
   "spec.podTemplate.labels: no key": {
-    accepted: { podTemplate: { labels: { team: "a" } } },
+    accepted: { podTemplate: { labels: { team: "a", "app.kubernetes.io/part-of": "shop" } } },
     refused: { podTemplate: { labels: { "app.kubernetes.io/name": "a" } } },
   },
   "spec.podTemplate.annotations: no key": {
     accepted: { podTemplate: { annotations: { team: "a" } } },
     refused: { podTemplate: { annotations: { "ensemble.dev/revision": "a" } } },
+  },
+  "spec.commonMetadata.labels: no key": {
+    accepted: { commonMetadata: { labels: { "app.kubernetes.io/part-of": "shop" } } },
+    refused: { commonMetadata: { labels: { "app.kubernetes.io/managed-by": "Helm" } } },
+  },
+  "spec.commonMetadata.annotations: no key": {
+    accepted: { commonMetadata: { annotations: { team: "a" } } },
+    refused: { commonMetadata: { annotations: { "ensemble.dev/move": "true" } } },
   },
   "spec.service.client: loadBalancerClass": {
     accepted: { service: { client: { type: "LoadBalancer", loadBalancerClass: "a" } } },

@@ -278,7 +278,7 @@ test.each([
 test("a refused pod is explained in the words of Kubernetes", async () => {
   const server = await open();
   const message = 'pods "zk-archiver-1-abcde" is forbidden: exceeded quota: q';
-  const expected = "Kubernetes refuses the pod: forbidden: exceeded quota: q";
+  const expected = `Kubernetes refuses the pod: ${message.replace("1-abcde", "…")}`;
   create("EnsembleBackupSchedule", "zk", SCHEDULE);
   await until(() => phaseOf("ensemblebackupschedules", "zk") === "Starting");
   const conditions = [{ type: "ReplicaFailure", status: "True", message }];
@@ -288,10 +288,15 @@ test("a refused pod is explained in the words of Kubernetes", async () => {
   await until(() => phaseOf("ensemblebackups", "monday") === "Running");
   server.create("events", {
     ...{ apiVersion: "v1", kind: "Event", metadata: { name: "refusal", namespace: "default" } },
-    ...{ reason: "FailedCreate", message: `Error creating: ${message}`, lastTimestamp: now() },
+    ...{
+      reason: "FailedCreate",
+      message: "In new words: monday-backup-abcde",
+      lastTimestamp: now(),
+    },
     involvedObject: { uid: get("jobs", "monday-backup").metadata.uid },
   });
-  await until(() => messageOf("ensemblebackups", "monday") === expected);
+  const quoted = "Kubernetes refuses the pod: In new words: monday-backup-…";
+  await until(() => messageOf("ensemblebackups", "monday") === quoted);
 });
 
 test("an archiver has a NetworkPolicy while its Ensemble has one", async () => {
@@ -460,11 +465,55 @@ async function endListing(exitCode: number, message: string): Promise<void> {
   server.remove("pods", metadata.name);
 }
 
+test("an archiver waits while a listing without a group has the volume", async () => {
+  const server = await open();
+  await until(() => server.get("jobs", "offsite-list") !== undefined);
+  create("EnsembleBackupSchedule", "zk", SCHEDULE);
+  for (let step = 0; step < 30; step += 1) await until(() => (fixture.timers.advance(100), true));
+  expect(server.get("deployments", "zk-archiver")).toBeUndefined();
+  await endListing(0, formatListing({ histories: [], warnings: [] }, "default"));
+  await until(() => server.get("deployments", "zk-archiver") !== undefined);
+});
+
+test("a store gives its settings to a listing, and adds them to an ensemble's", async () => {
+  const server = await open();
+  const podTemplate = {
+    ...{ imagePullSecrets: [{ name: "registry" }], nodeSelector: { pool: "backups" } },
+    ...{ tolerations: [{ key: "spare" }], labels: { team: "pods" }, fsGroup: 7 },
+  };
+  const store = get("ensemblebackupstores", "offsite");
+  const spec = { podTemplate, commonMetadata: { labels: { team: "store" } } };
+  server.patch("ensemblebackupstores", store, { spec: { ...(store["spec"] as Json), ...spec } });
+  const commonMetadata = { labels: { team: "zk", cost: "1" } };
+  server.patch("ensembles", get("ensembles", "zk"), { spec: { commonMetadata } });
+  const template = {
+    metadata: { labels: podTemplate.labels },
+    spec: {
+      ...{ imagePullSecrets: podTemplate.imagePullSecrets, nodeSelector: podTemplate.nodeSelector },
+      ...{
+        securityContext: { fsGroup: 7 },
+        tolerations: expect.arrayContaining([{ key: "spare" }]) as [],
+      },
+    },
+  };
+  await until(() => server.get("jobs", "offsite-list") !== undefined);
+  const labelled = { metadata: { labels: { team: "store" } } };
+  expect(get("jobs", "offsite-list")).toMatchObject({ ...labelled, spec: { template } });
+  await endListing(0, formatListing({ histories: [], warnings: [] }, "default"));
+  create("EnsembleBackupSchedule", "zk", SCHEDULE);
+  await until(() => server.get("services", "zk-archiver") !== undefined);
+  expect(get("deployments", "zk-archiver")).toMatchObject({ spec: { template } });
+  expect(get("services", "zk-archiver").metadata["labels"]).toMatchObject({
+    team: "store",
+    cost: "1",
+  });
+});
+
 test("a store lists its archives, and again when there is news or after a pause", async () => {
   const server = await open();
   const listing = formatListing({ histories: [HISTORY], warnings: [] }, "default");
   await until(() => server.get("jobs", "offsite-list") !== undefined);
-  expect(JSON.stringify(get("jobs", "offsite-list"))).toContain('"fsGroup":1000');
+  expect(JSON.stringify(get("jobs", "offsite-list"))).not.toMatch(/"(fsGroup|runAsUser)":/u);
   await endListing(0, listing);
   const ranges = [{ from: "1970-01-01T00:00:00.000Z", to: "1970-01-01T00:01:00.000Z" }];
   const archives = [{ archive: "uid-0", namespace: "shop", ensemble: "zk", ranges }];

@@ -21,21 +21,70 @@ const onNode =
 
 const lost: Change = (member) => ({ ...onNode("lost", 60_000)(member), report: null });
 
-/** Returns the action for an ensemble in which member 1 leads. */
+/** Returns the action for an ensemble in which member 1 leads, once each probe has found room. */
 function actionFor(
   replicas: number,
   changes: Readonly<Record<number, Change>>,
   more: Partial<EnsembleWanted> = {},
 ) {
-  const rest = atRest(replicas, 0);
-  const members = rest.members.map(fencing()).map((one) => changes[one.sid]?.(one) ?? one);
+  const { members, ...rest } = observedWith(replicas, changes);
   const goal = wanted({ replicas, replaceAfterMs: 60_000, ...more });
-  return planEnsemble(goal, { ...rest, members }).action;
+  const { action } = planEnsemble(goal, { ...rest, members });
+  if (action.kind !== "placeProbe") return action;
+  const probe = { question: action.question, hasRun: true, problem: null };
+  const answered = members.map((one) => (one.sid === action.sid ? { ...one, probe } : one));
+  return planEnsemble(goal, { ...rest, members: answered }).action;
 }
+
+/** Member N runs on node-N, in the zone that is the Nth letter of `zones`. */
+function observedWith(replicas: number, changes: Readonly<Record<number, Change>>, zones = "") {
+  const rest = atRest(replicas, 0);
+  const members = rest.members.map(fencing()).map((one): Member => {
+    const node = { name: `node-${one.sid}`, state: "ready", lostForMs: 0 } as const;
+    const placed = { ...one, node: { ...node, zone: null, podUid: `pod-${one.sid}` } };
+    const member = changes[one.sid]?.(placed) ?? placed;
+    return { ...member, node: member.node && { ...member.node, zone: zones[one.sid - 1] ?? null } };
+  });
+  return { ...rest, members };
+}
+
+test.each([
+  ["abc", {}, ["far", "node-1", "node-2"], ["a", "b"]],
+  ["aaa", {}, ["far", "node-1", "node-2"], []],
+  ["aba", {}, ["far", "node-1", "node-2"], ["b"]],
+  ["abc", { ignoresZones: true }, ["far", "node-1", "node-2"], []],
+  ["abc", { allowsCrowding: true }, ["far"], []],
+  ["abcab", {}, ["far"], ["a"]],
+])("with the zones %s and %j, a probe avoids %j and %j", (letters, more, nodes, zones) => {
+  const replicas = letters.length;
+  const observed = observedWith(replicas, { [replicas]: lost }, letters);
+  const { action } = planEnsemble(wanted({ replicas, replaceAfterMs: 0, ...more }), observed);
+  expect(action).toMatchObject({ kind: "placeProbe", nodes, zones });
+});
 
 test("two lost members of five are replaced, but no member of two", () => {
   expect(actionFor(5, { 4: lost, 5: lost })).toEqual({ kind: "fencePod", by: 1, uid: "pod-4" });
   expect(actionFor(2, { 2: lost }).kind).toBe("wait");
+});
+
+test("a member goes back to its volume only if the new one is known to have no data", () => {
+  const moved = (change: Partial<Member>, own: Partial<NonNullable<Member["report"]>>): Change => {
+    const load = { clients: 0, uptimeMs: 0, shedAgoMs: null };
+    return (member) => ({
+      ...member,
+      former: { isNodeReady: true, isRecalled: false },
+      report: member.report && { ...member.report, role: "none", isSynced: false, load, ...own },
+      ...change,
+    });
+  };
+  const kindFor = (change: Change): string =>
+    planEnsemble(wanted({}), { ...observedWith(3, { 3: change }), committed: null }).action.kind;
+  expect(kindFor(moved({}, { diskProblem: "incomplete" }))).toBe("fencePod");
+  expect(kindFor(moved({}, { diskProblem: "incomplete", fenced: ["pod-3"] }))).toBe(
+    "recallVolumes",
+  );
+  expect(kindFor(moved({}, {}))).toBe("wait");
+  expect(kindFor(moved({ report: null }, {}))).toBe("wait");
 });
 
 test("a leader whose kubelet is gone hands over at once, if members are to be replaced", () => {
@@ -44,10 +93,10 @@ test("a leader whose kubelet is gone hands over at once, if members are to be re
   expect(actionFor(3, changes, { replaceAfterMs: null }).kind).toBe("wait");
 });
 
-test("a replacement that has begun is finished, although the node is back", () => {
+test("a fenced member whose node is back starts again on its volume", () => {
   const changes = { 1: fencing("pod-3"), 3: onNode("ready") };
   const action = actionFor(3, changes, { replaceAfterMs: null });
-  expect(action).toEqual({ kind: "fencePod", by: 2, uid: "pod-3" });
+  expect(action).toEqual({ kind: "deletePod", sid: 3, uid: "pod-3", reason: "Fenced" });
 });
 
 test("a member that moves and does not end is fenced, although its node is unknown", () => {

@@ -32,7 +32,7 @@ async function formed({ spec = {}, zones = ["a", "b", "c", "a"], prepare }: Setu
   await whenReady(world);
   const deleted: string[] = [];
   world.server.onDelete = (plural, name) => {
-    deleted.push(name);
+    if (plural !== "jobs") deleted.push(name);
     // The fake cluster notices a new volume only together with a new pod.
     if (plural === "persistentvolumeclaims") world.members().forgetVolume(Number(name.at(-1)) + 1);
   };
@@ -89,6 +89,43 @@ test("a member of a new ensemble is fenced and replaced ten minutes after its no
   expect(world.server.last("DELETE").body["gracePeriodSeconds"]).toBe(0);
   expect(statusOf(world).members?.[0]?.node).toBe("node-3");
   expect(world.members().quorumLosses).toBe(0);
+});
+
+const policiesOf = ({ server }: World) =>
+  server
+    .all("persistentvolumes")
+    .map(({ spec }) => (spec as Json)["persistentVolumeReclaimPolicy"]);
+
+test("a volume stays while no node has room, and then until the new one has all data", async () => {
+  const { world, deleted } = await formed({ spec: { placement: { replaceAfterSeconds: 10 } } });
+  world.cluster.hasRoom = false;
+  await loseNode(world);
+  await pass(world, 3600);
+  expect([...deleted, ...world.members().deeds]).toEqual([]);
+  expect(messageOf(world, "Degraded")).toMatch(/has room \(0\/3 nodes .*allowMajorityInOnePlace$/u);
+  world.cluster.nodeOf = () => null;
+  world.cluster.hasRoom = true;
+  await world.until(() => deleted.includes("zk-0"));
+  await pass(world, 60);
+  expect(policiesOf(world)).toEqual(["Retain", "Delete", "Delete", "Delete"]);
+  await world.stopOperators();
+  world.startOperator();
+  world.cluster.nodeOf = () => "node-3";
+  await whenReady(world);
+  expect(policiesOf(world)).toEqual(["Delete", "Delete", "Delete", "Delete"]);
+  expect(JSON.stringify(world.server.all("persistentvolumes"))).not.toContain("ensemble.dev/kept");
+});
+
+test("without the right to volumes, a member is still replaced when a node has room", async () => {
+  const forbidden = { code: 403, reason: "Forbidden", message: "forbidden" };
+  const { world, deleted } = await formed({
+    spec: { placement: { replaceAfterSeconds: 10 } },
+    prepare: ({ server }) =>
+      (server.refuses = ({ path }) => (path.includes("/persistentvolumes") ? forbidden : null)),
+  });
+  await loseNode(world);
+  await whenReady(world);
+  expect(deleted).toEqual(["data-zk-0", "zk-0"]);
 });
 
 test("an ensemble of an earlier operator neither spreads nor heals until it asks", async () => {

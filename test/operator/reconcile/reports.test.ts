@@ -18,7 +18,9 @@ test("a refused pod is reported with the reason that Kubernetes gives", async ()
   world.apply({ replicas: 3 });
   world.startOperator();
   await world.until(() => world.condition("Degraded") === "True/PodRefused");
-  expect(messageOf("Degraded")).toBe(`Kubernetes refuses a pod: zk-2: ${words}`);
+  expect(messageOf("Degraded")).toBe(
+    `Kubernetes refuses a pod: zk-2: Create Pod zk-2 in StatefulSet zk failed error: ${words}`,
+  );
   expect(world.events()).toContain("PodRefused");
   world.cluster.refusalOf = () => null;
   await world.until(() => world.condition("Ready") === "True/AsWanted");

@@ -36,6 +36,9 @@ export class Disk {
   /** The pods that its member keeps out. */
   readonly fenced = new Set<string>();
 
+  /** The pod that has fenced itself on this disk. It runs, and takes no part. */
+  frozenFor: string | null = null;
+
   /** Joins the fences of a learner and its leader, as their handshake does. */
   shareFences(other: Disk): void {
     for (const uid of other.fenced) this.fenced.add(uid);

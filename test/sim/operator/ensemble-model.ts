@@ -14,6 +14,7 @@ import { Violation } from "../violation.ts";
 interface Process {
   readonly sid: number;
   readonly disk: Disk;
+  readonly podUid: string;
   state: "loading" | "looking" | "learning" | "following" | "leading";
   /** The tick at which loading or learning ends. */
   untilTick: number;
@@ -63,9 +64,9 @@ export class EnsembleModel {
     return this.acknowledged.findLast(({ config }) => config !== null)?.config ?? null;
   }
 
-  start(sid: number, disk: Disk): void {
+  start(sid: number, disk: Disk, podUid = ""): void {
     const untilTick = this.#tick + this.#upTo(LOADING_TICKS_MAX);
-    this.#processes.set(sid, { sid, disk, state: "loading", untilTick });
+    this.#processes.set(sid, { sid, disk, podUid, state: "loading", untilTick });
   }
 
   /**
@@ -109,9 +110,15 @@ export class EnsembleModel {
     if (this.#leader === process) this.#deposeLeader();
   }
 
-  /** Makes a member keep out a pod, if it serves. */
+  /** Makes a member keep out a pod, if it serves; or its own pod, if it has no data. */
   fence(sid: number, uid: string): void {
-    if (this.isServing(sid)) this.#processes.get(sid)?.disk.fenced.add(uid);
+    const process = this.#processes.get(sid);
+    if (process?.podUid !== uid) {
+      if (this.isServing(sid)) process?.disk.fenced.add(uid);
+    } else if (!process.disk.isWhole) {
+      process.disk.frozenFor = uid;
+      process.state = "looking";
+    }
   }
 
   isRunning(sid: number): boolean {
@@ -206,7 +213,8 @@ export class EnsembleModel {
       configVersion: disk.config()?.version ?? 0n,
       voters: disk.config()?.voters ?? null,
       isSynced,
-      fenced: [...disk.fenced],
+      fenced: disk.frozenFor === null ? [...disk.fenced] : [...disk.fenced, disk.frozenFor],
+      load: { clients: 0, uptimeMs: 0, shedAgoMs: null },
       ensembleUid: disk.isForeign ? "theirs" : disk.uid,
       diskProblem: disk.isForeign ? "foreign" : disk.isWhole ? null : "incomplete",
       ...(this.canStage && {
@@ -227,6 +235,7 @@ export class EnsembleModel {
     const { disk } = process;
     if (disk.isForeign) return;
     if (process.state === "loading" && this.#tick >= process.untilTick) process.state = "looking";
+    if (disk.frozenFor === process.podUid) return;
     const isOfLeader = disk.uid === null || disk.uid === this.#leader?.disk.uid;
     if (process.state === "looking" && this.#leader !== null && isOfLeader) {
       process.state = "learning";

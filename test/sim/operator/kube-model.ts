@@ -246,7 +246,8 @@ export class KubeModel {
       if (this.pods.has(sid) || this.claims.get(sid)?.state === "terminating") continue;
       if (this.refused.has("pods")) continue;
       if (!this.claims.has(sid)) {
-        this.claims.set(sid, this.newClaim(this.seen.volumeSizes[componentOf(sid)]));
+        const claim = this.newClaim(this.seen.volumeSizes[componentOf(sid)]);
+        this.claims.set(sid, { ...claim, disk: this.nodes.takeRecalled(sid) ?? claim.disk });
       }
       this.pods.set(sid, {
         uid: this.#newUid("pod"),
@@ -286,7 +287,7 @@ export class KubeModel {
     if (this.#random.next() < 0.6) pod.isReady = this.#ensemble.isServing(sid);
   }
 
-  #startMember(tick: number, sid: number, { recovery }: Pod): void {
+  #startMember(tick: number, sid: number, { recovery, uid }: Pod): void {
     const claim = this.claims.get(sid);
     if (claim === undefined) return;
     const { disk } = claim;
@@ -302,7 +303,7 @@ export class KubeModel {
         throw new Violation("an ensemble is formed once", `Member ${sid} formed it again`);
       }
     }
-    this.#ensemble.start(sid, disk);
+    this.#ensemble.start(sid, disk, uid);
   }
 
   /** Returns the order that also counts for older pods: one without a survivor. */

@@ -3,10 +3,13 @@
  *
  *     node test/sim/operator/main.ts --seed 42 [--verbose] [--defect <name>]
  *     node test/sim/operator/main.ts --count 1000 [--from 1]
+ *
+ * `--healing` compares healing with waiting instead (`healing.ts`).
  */
 import { parseArgs } from "node:util";
 import { Violation } from "../violation.ts";
 import { defects } from "./defects.ts";
+import { compareWithWaiting } from "./healing.ts";
 import { runSimulation } from "./simulation.ts";
 
 const { values } = parseArgs({
@@ -15,6 +18,7 @@ const { values } = parseArgs({
     from: { type: "string", default: "1" },
     count: { type: "string", default: "1000" },
     defect: { type: "string" },
+    healing: { type: "boolean", default: false },
     verbose: { type: "boolean", default: false },
   },
 });
@@ -27,8 +31,9 @@ const actions: Record<string, number> = {};
 let failures = 0;
 for (let seed = first; seed < first + count; seed += 1) {
   try {
-    const result = runSimulation({ seed, ...defect, ...(print && { print }) });
-    for (const [kind, times] of Object.entries(result.actions)) {
+    const request = { seed, ...defect, ...(print && { print }) };
+    const counts = values.healing ? compareWithWaiting(request) : runSimulation(request).actions;
+    for (const [kind, times] of Object.entries(counts)) {
       actions[kind] = (actions[kind] ?? 0) + times;
     }
   } catch (error) {

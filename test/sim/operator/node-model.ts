@@ -7,7 +7,7 @@ import { seededRandom, type Random } from "../../../src/base/index.ts";
 import type { Disk } from "./disk.ts";
 import type { EnsembleModel } from "./ensemble-model.ts";
 import type { NodeOptions } from "./node-options.ts";
-import type { ObservedNode, ObservedPod } from "./planner.ts";
+import type { Action, ObservedNode, ObservedPod } from "./planner.ts";
 
 /** The parts of a pod that matter to nodes. */
 interface Pod {
@@ -41,6 +41,7 @@ export interface Node {
   readonly name: string;
   readonly zone: string;
   failure: Failure | null;
+  isFull: boolean;
   /** The tick at which Kubernetes notices the failure, or has noticed it. */
   noticedAtTick: number;
   /** The tick at which Kubernetes notices that it is back, or has noticed it. */
@@ -55,6 +56,24 @@ export interface Ghost {
   readonly node: Node;
 }
 
+/** A volume that outlives its claim. */
+interface Kept {
+  readonly disk: Disk;
+  readonly node: Node | undefined;
+  isRecalled: boolean;
+}
+
+type Probing = Extract<Action, { kind: "placeProbe" }>;
+
+interface Probe extends Probing {
+  hasRun: boolean;
+  /** The tick at which its Job is removed. */
+  endTick: number;
+}
+
+/** Ticks for which a probe waits for a node, and for which its answer then stands. */
+const PROBE_TICKS = 30;
+export const ANSWER_TICKS = 6;
 const NOTICE_TICKS_MAX = 4;
 /** Ticks from the notice of a failure to the eviction of the node's pods. */
 const EVICTION_TICKS = 12;
@@ -66,12 +85,16 @@ export class NodeModel {
   readonly ghosts = new Set<Ghost>();
   /** The claims that the user has given up, to move their members. */
   readonly moving = new WeakSet<Claim>();
+  readonly kept = new Map<number, Kept>();
+  readonly probes = new Map<number, Probe>();
+  /** What no two voters may share now. */
+  apart: NodeOptions["apart"] = null;
   readonly #kube: KubeObjects;
   readonly #ensemble: EnsembleModel;
   /** The node of each placed pod, and the disk that it has mounted. */
   readonly #places = new WeakMap<Pod, { readonly node: Node; readonly disk: Disk }>();
-  /** The last pod that was placed with each claim. */
-  readonly #lastPods = new WeakMap<Claim, Pod>();
+  /** The last pod that was placed with each volume. */
+  readonly #lastPods = new WeakMap<Disk, Pod>();
   #tick = 0;
 
   constructor(options: NodeOptions, kube: KubeObjects, ensemble: EnsembleModel) {
@@ -81,12 +104,64 @@ export class NodeModel {
     this.#ensemble = ensemble;
     this.all = Array.from({ length: options.nodeCount }, (_, index) => {
       const zone = `zone-${index % options.zoneCount}`;
-      return { name: `node-${index}`, zone, failure: null, noticedAtTick: 0, backAtTick: 0 };
+      const well = { failure: null, isFull: false, noticedAtTick: 0, backAtTick: 0 };
+      return { name: `node-${index}`, zone, ...well };
     });
   }
 
   nodeOf(pod: Pod | undefined): Node | undefined {
     return pod && this.#places.get(pod)?.node;
+  }
+
+  /** Returns the node that has had a member's volume last. */
+  homeOf(sid: number): Node | undefined {
+    const claim = this.#kube.claims.get(sid);
+    return this.nodeOf(claim && this.#lastPods.get(claim.disk));
+  }
+
+  isKept(sid: number): boolean {
+    return this.kept.has(sid) && this.kept.get(sid)?.disk === this.#kube.claims.get(sid)?.disk;
+  }
+
+  keep(sid: number): void {
+    const disk = this.#kube.claims.get(sid)?.disk;
+    if (disk !== undefined) this.kept.set(sid, { disk, node: this.homeOf(sid), isRecalled: false });
+  }
+
+  /** Returns the volume that is reserved for a member's new claim. */
+  takeRecalled(sid: number): Disk | undefined {
+    const kept = this.kept.get(sid);
+    if (kept?.isRecalled !== true) return undefined;
+    kept.isRecalled = false;
+    return kept.disk;
+  }
+
+  observeFormer(sid: number) {
+    const kept = this.kept.get(sid);
+    if (kept === undefined || this.isKept(sid)) return undefined;
+    const isNodeReady = kept.node !== undefined && !this.#isLost(kept.node);
+    return { isNodeReady, isRecalled: kept.isRecalled };
+  }
+
+  /** Returns the age of a pod without a node, unless an earlier one has had its new volume. */
+  unplacedTicksOf(sid: number, pod: Pod): number | undefined {
+    const isUsed = this.homeOf(sid) !== undefined && !this.isKept(sid);
+    return this.#places.has(pod) || isUsed ? undefined : this.#tick - pod.madeAtTick;
+  }
+
+  placeProbe(probing: Probing): void {
+    this.probes.set(probing.sid, { ...probing, hasRun: false, endTick: this.#tick + PROBE_TICKS });
+  }
+
+  /** Returns the nodes that would take a member's pod with a new volume. */
+  roomFor(sid: number): Node[] {
+    const { apart } = this;
+    const others = [...this.#kube.pods].filter(([one]) => one !== sid && one <= 100);
+    const taken = others.flatMap(([, pod]) => this.nodeOf(pod) ?? []);
+    const isNear = (node: Node): boolean =>
+      taken.some((other) => (apart === "zone" ? other.zone === node.zone : other === node));
+    const isOpen = (node: Node): boolean => apart === null || sid > 100 || !isNear(node);
+    return this.all.filter((node) => !this.#isLost(node) && !node.isFull && isOpen(node));
   }
 
   /** Whether no kubelet looks after a pod, so that its process neither starts nor ends. */
@@ -148,6 +223,7 @@ export class NodeModel {
 
   tick(tick: number): void {
     this.#tick = tick;
+    for (const probe of this.probes.values()) this.#runProbe(probe);
     for (const node of this.all) {
       if (node.failure === null && this.ghosts.size > 0 && this.random.next() < 0.2) {
         this.#endGhosts(node);
@@ -160,13 +236,23 @@ export class NodeModel {
     const pod = this.#kube.pods.get(sid);
     const claim = this.#kube.claims.get(sid);
     const isPlaced = pod !== undefined && this.#places.has(pod);
-    const last = isPlaced ? pod : claim?.ensembleUid ? this.#lastPods.get(claim) : undefined;
+    const hasData = claim !== undefined && (claim.ensembleUid !== null || this.isKept(sid));
+    const last = isPlaced ? pod : hasData ? this.#lastPods.get(claim.disk) : undefined;
     const node = this.nodeOf(last);
     if (last === undefined || node === undefined) return undefined;
     const known = { name: node.name, zone: node.zone, podUid: last.uid };
     if (!this.#isLost(node)) return { ...known, state: "ready", lostForMs: 0 };
     const sinceTick = Math.max(node.noticedAtTick, isPlaced ? 0 : (pod?.madeAtTick ?? 0));
     return { ...known, state: "lost", lostForMs: this.#tick - sinceTick };
+  }
+
+  #runProbe(probe: Probe): void {
+    if (this.#tick >= probe.endTick) this.probes.delete(probe.sid);
+    const fits = ({ name, zone, failure }: Node): boolean =>
+      failure === null && !probe.nodes.includes(name) && !probe.zones.includes(zone);
+    if (probe.hasRun || !this.roomFor(probe.sid).some(fits)) return;
+    probe.hasRun = true;
+    probe.endTick = this.#tick + ANSWER_TICKS;
   }
 
   #isLost({ failure, noticedAtTick, backAtTick }: Node): boolean {
@@ -188,8 +274,8 @@ export class NodeModel {
   #choices(sid: number): Node[] {
     const claim = this.#kube.claims.get(sid);
     if (claim === undefined) return [];
-    const home = this.options.areVolumesLocal ? this.nodeOf(this.#lastPods.get(claim)) : undefined;
-    return (home === undefined ? this.all : [home]).filter((node) => !this.#isLost(node));
+    const home = this.options.areVolumesLocal ? this.homeOf(sid) : undefined;
+    return this.roomFor(sid).filter((node) => node === (home ?? node));
   }
 
   /** Places a pod in the zone, and then on the node, with the fewest pods. */
@@ -205,7 +291,7 @@ export class NodeModel {
     const [node] = this.#choices(sid).sort((left, right) => crowdOf(left) - crowdOf(right));
     if (node === undefined || claim === undefined || !pod.isSchedulable) return false;
     this.#places.set(pod, { node, disk: claim.disk });
-    this.#lastPods.set(claim, pod);
+    this.#lastPods.set(claim.disk, pod);
     return node.failure === null;
   }
 }

@@ -19,6 +19,13 @@ export interface NodeOptions {
   readonly lastUnfitRevision: number;
   /** Whether a node stays away after the troubles, until its members are replaced. */
   readonly losesNodeLast: boolean;
+  /** What no two voters may share, by a required anti-affinity; null if they only prefer not to. */
+  readonly apart: "node" | "zone" | null;
+  /** A node has no room for another pod, or has it again. */
+  readonly fullChance: number;
+  readonly allowsCrowding: boolean;
+  /** Whether the operator has the right to change volumes. */
+  readonly canKeepVolumes: boolean;
 }
 
 export function nodeOptionsOf(seed: number): NodeOptions {
@@ -36,5 +43,9 @@ export function nodeOptionsOf(seed: number): NodeOptions {
     replaceAfterTicks: random.next() < 0.2 ? null : Math.floor(upTo(20)),
     lastUnfitRevision: random.next() < 0.2 ? 1 : 0,
     losesNodeLast: random.next() < 0.4,
+    apart: ([null, null, "node", "zone"] as const)[Math.floor(upTo(4))] ?? null,
+    fullChance: isTroubled && random.next() < 0.5 ? upTo(0.05) : 0,
+    allowsCrowding: random.next() < 0.5,
+    canKeepVolumes: random.next() < 0.85,
   };
 }

@@ -8,6 +8,7 @@ import type { Ghost } from "./node-model.ts";
 export const ONE_PROCESS = "two processes never act as one member";
 export const ON_REQUEST = "a member is replaced only on request";
 export const DATA_STAYS = "a majority keeps the data";
+export const OLD_VOLUME_LAST = "the old volume goes when the new one has all data";
 const TOLERANCE = "what fails together is reported";
 
 export class NodeRules {
@@ -41,6 +42,13 @@ export class NodeRules {
 
   /** Checks that a member's volume is given up on request, while a majority has its own. */
   checkClaim(sid: number, wanted: EnsembleWanted): void {
+    const { nodes, claims } = this.#kube;
+    if (nodes.kept.has(sid) && !nodes.isKept(sid) && this.hasSpareVolume(sid)) return;
+    const { voters: all = [], observers = [] } = this.#ensemble.config ?? {};
+    const isNeeded = claims.has(sid) && [...all, ...observers].includes(sid);
+    if (isNeeded && nodes.options.canKeepVolumes && !nodes.isKept(sid)) {
+      throw new Violation(OLD_VOLUME_LAST, `That of ${sid} goes with its claim`);
+    }
     if (!this.#isDue(sid, wanted)) throw new Violation(ON_REQUEST, `${sid} loses its volume`);
     const voters = this.#ensemble.config?.voters ?? [];
     const keeping = this.#ensemble
@@ -48,6 +56,21 @@ export class NodeRules {
       .filter((voter) => voter !== sid && this.#kube.claims.get(voter)?.state === "bound");
     if (keeping.length * 2 > voters.length) return;
     throw new Violation(DATA_STAYS, `Only ${keeping.join()} serve without ${sid}`);
+  }
+
+  /** Whether a member's claim can go without a loss: its volume is kept, or the kept one counts. */
+  hasSpareVolume(sid: number): boolean {
+    const { nodes, claims } = this.#kube;
+    return nodes.isKept(sid) || (nodes.kept.has(sid) && claims.get(sid)?.disk.isWhole !== true);
+  }
+
+  /** Checks that a former volume goes only if its member has all data, has left, or moves again. */
+  checkRelease(sid: number, wanted: EnsembleWanted): void {
+    const { nodes, claims } = this.#kube;
+    const { voters = [sid], observers = [] } = this.#ensemble.config ?? {};
+    if (nodes.isKept(sid) || ![...voters, ...observers].includes(sid)) return;
+    if (claims.get(sid)?.disk.isWhole === true || this.#isDue(sid, wanted)) return;
+    throw new Violation(OLD_VOLUME_LAST, `Member ${sid} has no data yet`);
   }
 
   /**

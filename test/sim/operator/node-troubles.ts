@@ -7,9 +7,11 @@ const FAILURES: readonly Failure[] = ["dead", "cut", "mute"];
 
 /** Lets nodes fail and return, and the user ask for moves. */
 export function troubleNodes({ nodes, claims }: KubeModel): void {
-  const { failureChance, returnChance, moveChance } = nodes.options;
+  const { failureChance, returnChance, moveChance, fullChance, apart } = nodes.options;
   if (failureChance === 0) return;
   const { random } = nodes;
+  if (random.next() < fullChance) nodes.apart = nodes.apart === null ? apart : null;
+  for (const node of nodes.all) if (random.next() < fullChance) node.isFull = !node.isFull;
   for (const node of nodes.all) {
     if (node.failure !== null && random.next() < returnChance) nodes.repair(node);
   }
@@ -21,9 +23,11 @@ export function troubleNodes({ nodes, claims }: KubeModel): void {
   if (claim !== undefined && random.next() < moveChance) nodes.moving.add(claim);
 }
 
-/** Brings all nodes back. */
+/** Brings all nodes back, with room for any number of members. */
 export function repairNodes({ nodes }: KubeModel): void {
   for (const node of nodes.all) if (node.failure !== null) nodes.repair(node);
+  for (const node of nodes.all) node.isFull = false;
+  nodes.apart = null;
 }
 
 /**
@@ -40,6 +44,7 @@ export function loseNodes(kube: KubeModel, ensemble: EnsembleModel): boolean {
   const voters = ensemble.config?.voters ?? [];
   const left = voters.filter((sid) => lost.every((node) => node !== nodes.nodeOf(pods.get(sid))));
   if (left.length * 2 <= voters.length) return false;
+  kube.spec = { ...spec, wanted: { ...spec.wanted, allowsCrowding: true } };
   const failure = nodes.random.next() < 0.5 ? "dead" : "cut";
   for (const node of lost) nodes.fail(node, failure);
   if (failure === "cut" || nodes.random.next() < 0.5) return true;

@@ -2,7 +2,7 @@
  * The observations of the simulated operator. It sees objects in their present or an earlier state,
  * and members in their present state.
  */
-import type { EnsembleObserved } from "../../../src/operator/plan/index.ts";
+import type { EnsembleObserved, ObservedEnsembleMember } from "../../../src/operator/plan/index.ts";
 import type { EnsembleModel } from "./ensemble-model.ts";
 import type { Claim, KubeModel, Pod, Spec } from "./kube-model.ts";
 import type { OldServers } from "./old-servers.ts";
@@ -16,6 +16,8 @@ export interface Snapshot {
   readonly pods: ReadonlyMap<number, ObservedPod>;
   readonly claims: ReadonlyMap<number, ObservedClaim>;
   readonly nodes: ReadonlyMap<number, ObservedNode | undefined>;
+  /** The former volumes and the probes of members. */
+  readonly moves: ReadonlyMap<number, Pick<ObservedEnsembleMember, "former" | "probe">>;
   readonly certificates: EnsembleObserved["certificates"];
 }
 
@@ -48,8 +50,18 @@ export function takeSnapshot(kube: KubeModel): Snapshot {
     pods: new Map(pods),
     claims: new Map(claims),
     nodes: new Map(pods.map(([sid]) => [sid, kube.nodes.observe(sid)])),
+    moves: observeMoves(kube),
     certificates: kube.tls.observe(),
   };
+}
+
+function observeMoves({ nodes }: KubeModel): Snapshot["moves"] {
+  const entries = [...nodes.kept.keys(), ...nodes.probes.keys()].map((sid) => {
+    const probe = nodes.probes.get(sid);
+    const former = nodes.observeFormer(sid);
+    return [sid, { former, probe: probe && { ...probe, problem: null } }] as const;
+  });
+  return new Map(entries);
 }
 
 /** Ticks without a quorum after which its members are not expected to come back by themselves. */
@@ -81,6 +93,7 @@ export function observe(
   const sids = new Set([
     ...pods.keys(),
     ...claims.keys(),
+    ...[...snapshot.moves].flatMap(([sid, { former }]) => (former ? sid : [])),
     ...(committed?.voters ?? []),
     ...(committed?.observers ?? []),
   ]);
@@ -94,6 +107,7 @@ export function observe(
         pod: pods.get(sid) ?? null,
         claims: claim === undefined ? [] : [claim],
         node: snapshot.nodes.get(sid),
+        ...snapshot.moves.get(sid),
         report: report && { ...report, tls: kube.tls.reportOf(sid) },
       };
     });
@@ -120,6 +134,7 @@ function observePod(kube: KubeModel, sid: number, pod: Pod): ObservedPod {
     isReady,
     restarts,
     trouble,
+    unplacedForMs: kube.nodes.unplacedTicksOf(sid, pod),
     ...moving,
   };
 }
@@ -128,7 +143,9 @@ function observeClaim(kube: KubeModel, sid: number, claim: Claim): ObservedClaim
   const { uid, state, ensembleUid, firstSid, renewal = null } = claim;
   const growth = growthOf(kube, sid, claim);
   const isToMove = kube.nodes.moving.has(claim);
-  return { name: `data-${sid}`, uid, state, ensembleUid, growth, firstSid, renewal, isToMove };
+  const isKept = kube.nodes.options.canKeepVolumes ? kube.nodes.isKept(sid) : undefined;
+  const name = `data-${sid}`;
+  return { name, uid, state, ensembleUid, growth, firstSid, renewal, isToMove, isKept };
 }
 
 function growthOf(kube: KubeModel, sid: number, claim: Claim): ObservedClaim["growth"] {

@@ -42,6 +42,7 @@ export class OperatorModel {
   readonly #isCareful: Manners["isCareful"];
   readonly #propagation: Manners["propagation"];
   #failedHandOvers = new FailedHandOvers();
+  #ownMoves = 0;
   #lastUid = 0;
 
   constructor(planner: Planner, world: OperatorWorld, { isCareful, propagation }: Manners) {
@@ -55,7 +56,8 @@ export class OperatorModel {
   plan(snapshot: Snapshot): EnsembleStep & { readonly snapshot: Snapshot } {
     const { ensemble } = this.#world;
     const failedHandOvers = this.#failedHandOvers.under(ensemble.leaderSid);
-    const observed = observe(snapshot, this.#world, failedHandOvers);
+    const ownMoves = this.#ownMoves;
+    const observed = { ...observe(snapshot, this.#world, failedHandOvers), ownMoves };
     return { ...this.#planner(snapshot.spec.wanted, observed), snapshot };
   }
 
@@ -73,6 +75,7 @@ export class OperatorModel {
   /** Restarts the operator, which then remembers nothing. */
   restart(): void {
     this.#failedHandOvers = new FailedHandOvers();
+    this.#ownMoves = 0;
   }
 
   /** Carries out an action that was decided on the basis of `snapshot`. */
@@ -129,6 +132,13 @@ export class OperatorModel {
       case "abandonPod":
         if (kube.pods.get(action.sid)?.uid === action.uid) kube.nodes.abandon(action.sid);
         return;
+      case "placeProbe":
+      case "requestMove":
+      case "keepVolumes":
+      case "recallVolumes":
+      case "releaseVolumes":
+        this.#relocate(action);
+        return;
       case "deleteClaim": {
         const claim = kube.claims.get(action.sid);
         if (claim?.uid === action.uid) claim.state = "terminating";
@@ -177,6 +187,20 @@ export class OperatorModel {
       case "none":
         assert(false, "There is something to carry out");
     }
+  }
+
+  #relocate(action: Extract<Action, { sid: number }>): void {
+    const { nodes, claims } = this.#world.kube;
+    const { kind, sid } = action;
+    const [claim, kept] = [claims.get(sid), nodes.kept.get(sid)];
+    if (kind === "placeProbe") nodes.placeProbe(action);
+    if (kind === "requestMove" && claim !== undefined) {
+      nodes.moving.add(claim);
+      this.#ownMoves += 1;
+    }
+    if (kind === "keepVolumes") nodes.keep(sid);
+    if (kind === "recallVolumes" && kept !== undefined) kept.isRecalled = !nodes.isKept(sid);
+    if (kind === "releaseVolumes") nodes.kept.delete(sid);
   }
 
   /** Creates or updates the children. An existing StatefulSet keeps the size of its volumes. */
@@ -253,6 +277,11 @@ const ADMITTED: ReadonlySet<Action["kind"]> = new Set([
   "deletePod",
   "abandonPod",
   "deleteClaim",
+  "placeProbe",
+  "requestMove",
+  "keepVolumes",
+  "recallVolumes",
+  "releaseVolumes",
   "markClaim",
   "growClaim",
   "orphanPods",

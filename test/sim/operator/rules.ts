@@ -98,7 +98,12 @@ export class Rules {
         else this.#checkClaim(action.sid);
         return;
       case "fencePod":
+        // A server refuses to fence itself unless it has no data.
+        if (this.#kube.pods.get(action.by)?.uid === action.uid) return;
         this.nodes.checkFence(action.uid, wanted);
+        return;
+      case "releaseVolumes":
+        if (!wanted.isDeleted) this.nodes.checkRelease(action.sid, wanted);
         return;
       case "transferLeadership": {
         if (this.#old.includes(action.to)) {
@@ -130,6 +135,10 @@ export class Rules {
         if (this.#kube.recorded.phase === "Importing") this.#checkRelease();
         return;
       case "abandonPod":
+      case "placeProbe":
+      case "requestMove":
+      case "keepVolumes":
+      case "recallVolumes":
       case "recordAdopted":
       case "recordStaging":
       case "recordRunning":
@@ -151,8 +160,10 @@ export class Rules {
     const rule = "one disruption at a time";
     const { config } = this.#ensemble;
     const pod = this.#kube.pods.get(sid);
+    const isLosing =
+      this.#kube.claims.get(sid)?.state === "terminating" && !this.nodes.hasSpareVolume(sid);
     if (config === null) {
-      if (this.#kube.claims.get(sid)?.state === "terminating") {
+      if (isLosing) {
         throw new Violation("a volume goes last", `Member ${sid} may be needed`);
       }
       if (pod?.isReady !== true) return;
@@ -161,7 +172,7 @@ export class Rules {
     const others = config.voters.filter((voter) => voter !== sid);
     const serving = this.#ensemble.servingVoters().filter((voter) => voter !== sid);
     const isMajority = serving.length * 2 > config.voters.length;
-    if (this.#kube.claims.get(sid)?.state === "terminating" && config.voters.includes(sid)) {
+    if (isLosing && config.voters.includes(sid)) {
       if (!isMajority) throw new Violation("a volume goes last", `Too few others for ${sid}`);
     }
     if (!this.#ensemble.isServing(sid)) return;

@@ -45,6 +45,8 @@ test.each(FIRST_SEEDS)("seeds from %i on keep all rules and reach the desired st
     "deleteClaim",
     "fencePod",
     "abandonPod",
+    "placeProbe",
+    "keepVolumes",
     "growClaim",
     "orphanPods",
     "recordTls",

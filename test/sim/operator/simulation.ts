@@ -57,6 +57,20 @@ export function runSimulation(request: RunRequest): RunResult {
   return new Simulation(request).run();
 }
 
+/** A formed ensemble, to which only a story brings troubles. */
+export interface Stage {
+  readonly kube: KubeModel;
+  readonly ensemble: EnsembleModel;
+  /** Lets a tick pass, and returns the operator's last action if it was new. */
+  step(): Action | undefined;
+  /** @throws Violation unless all becomes as wanted, and `isSo`. */
+  settle(isSo: () => boolean): void;
+}
+
+export function openStage(request: RunRequest): Stage {
+  return new Simulation(request).open();
+}
+
 class Simulation {
   readonly #options: SimOptions;
   readonly #random;
@@ -72,6 +86,7 @@ class Simulation {
   readonly #cache: Snapshot[] = [];
   /** The request that is on its way to the API server or to a member. */
   #inFlight: { readonly action: Action; readonly snapshot: Snapshot } | null = null;
+  #arrived: Action | undefined;
   #tick = 0;
 
   constructor(request: RunRequest) {
@@ -104,6 +119,20 @@ class Simulation {
     const manners = { isCareful, propagation };
     const ofItsTime = asFirstVersion(planner ?? planEnsemble, isFirstVersion);
     this.#operator = new OperatorModel(ofItsTime, world, manners);
+  }
+
+  open(): Stage {
+    const step = (): Action | undefined => {
+      this.#arrived = undefined;
+      this.#step(false);
+      return this.#arrived;
+    };
+    const settle = (isSo: () => boolean): void => {
+      this.#operator.restart();
+      this.#settle(() => this.#isAsWanted() && isSo());
+    };
+    settle(() => true);
+    return { kube: this.#kube, ensemble: this.#ensemble, step, settle };
   }
 
   run(): RunResult {
@@ -249,6 +278,7 @@ class Simulation {
 
   #arrive(action: Action, snapshot: Snapshot): void {
     this.#inFlight = null;
+    this.#arrived = action;
     this.#actions[action.kind] = (this.#actions[action.kind] ?? 0) + 1;
     this.#operator.carryOut(this.#tick, action, snapshot);
   }
@@ -293,6 +323,9 @@ class Simulation {
           (claims.get(sid)?.capacity ?? 0) >= spec.volumeSize,
       );
     if (!isThere || !this.#kube.tls.isAsWanted()) return false;
+    // A move waits for ever if there are too few voters.
+    const { kept, moving } = this.#kube.nodes;
+    if ([...kept.keys()].some((sid) => !moving.has(claims.get(sid)!))) return false;
     if (retention.whenScaled === "Delete" && claims.size > all.length) return false;
     const snapshot = takeSnapshot(this.#kube);
     const step = this.#operator.plan(snapshot);
@@ -301,7 +334,7 @@ class Simulation {
     if (observed.children.outgrown.length > 0) return false;
     this.#nodeRules.checkTolerance(describeTolerance(viewEnsemble(spec.wanted, observed)).reason);
     const { Ready } = describeConditions(spec.wanted, observed, step);
-    return step.action.kind === "none" && Ready.reason === "AsWanted";
+    return ["none", "placeProbe"].includes(step.action.kind) && Ready.reason === "AsWanted";
   }
 }
 
@@ -319,6 +352,8 @@ function firstSpec({ replicas, observers, oldServers, nodes, tls }: SimOptions):
       recovery: null,
       ...(oldServers === 0 && { tls: wantedTls }),
       replaceAfterMs: nodes.replaceAfterTicks,
+      allowsCrowding: nodes.allowsCrowding,
+      progressDeadlineMs: 40,
       retention: { whenScaled: "Retain", whenDeleted: "Retain" },
     },
     revision: 1,

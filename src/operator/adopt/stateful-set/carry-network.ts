@@ -1,10 +1,11 @@
 /** Carries over how clients reach the old servers: the names, and who may connect. */
+import { podSpecOf } from "../../../kube/index.ts";
 import { successorOf } from "../../desired/aliases.ts";
 import { MEMBER_PORTS, type Labels } from "../../desired/child.ts";
 import { OPERATOR_PEER, rule } from "../../desired/network-policy.ts";
 import { labelsOf } from "../../objects/cluster-reader.ts";
 import { finding, type Finding } from "../finding.ts";
-import { podSpec, selects, serviceSpec, setSpec, type Selector } from "./old-objects.ts";
+import { selects, serviceSpec, setSpec, type Selector } from "./old-objects.ts";
 import type { Survey } from "./survey.ts";
 
 interface Rule {
@@ -141,7 +142,9 @@ function selectsOld({ pods }: Survey, selector: Selector): boolean {
 }
 
 function isClientPort({ pods }: Survey, clientPort: number, port?: number | string): boolean {
-  const declared = pods.flatMap(({ pod }) => podSpec(pod).containers.flatMap((c) => c.ports ?? []));
+  const declared = pods.flatMap(({ pod }) =>
+    podSpecOf(pod).containers.flatMap((c) => c.ports ?? []),
+  );
   const named = declared.find(({ name }) => name !== undefined && name === port);
   return (named?.containerPort ?? port) === clientPort;
 }

@@ -1,10 +1,9 @@
 /** Finds programs that manage a StatefulSet, and would take back what a move changes. */
 import { EnsembleError } from "../../../base/index.ts";
-import { POD, keyOf, type KubeObject } from "../../../kube/index.ts";
+import { POD, keyOf, podSpecOf, statusOf, type KubeObject } from "../../../kube/index.ts";
 import { attempt, type Cluster } from "../../../kube/user/index.ts";
 import { annotationsOf, labelsOf, ownersOf } from "../../objects/cluster-reader.ts";
 import { finding, type Finding } from "../finding.ts";
-import { podSpec } from "./old-objects.ts";
 
 export const PRAVEGA_KIND = "ZookeeperCluster";
 
@@ -46,9 +45,9 @@ export async function findManagers(
 }
 
 function isPravegaOperator(pod: KubeObject): boolean {
-  const { phase } = (pod["status"] ?? {}) as { readonly phase?: string };
+  const { phase } = statusOf(pod);
   if (phase === "Succeeded" || phase === "Failed") return false;
-  return podSpec(pod).containers.some(({ image = "", command = [] }) =>
+  return podSpecOf(pod).containers.some(({ image = "", command = [] }) =>
     [image, command[0] ?? ""].some((text) => text.includes("zookeeper-operator")),
   );
 }

@@ -1,33 +1,9 @@
 /** The fields of other people's Kubernetes objects that a move reads. */
-import type { KubeObject } from "../../../kube/index.ts";
+import { isPodReady, type Container, type KubeObject, type PodSpec } from "../../../kube/index.ts";
 import type { Labels } from "../../desired/child.ts";
 import { isBeingDeleted, ownersOf } from "../../objects/cluster-reader.ts";
-import { isPodReady } from "../../objects/pod-status.ts";
 
-export interface Variable {
-  readonly name: string;
-  readonly value?: string | undefined;
-}
-
-export interface Container {
-  readonly name: string;
-  readonly image?: string;
-  readonly command?: readonly string[];
-  readonly env?: readonly Variable[];
-  readonly ports?: readonly { readonly name?: string; readonly containerPort: number }[];
-  readonly volumeMounts?: readonly { readonly name: string; readonly mountPath: string }[];
-}
-
-export interface PodSpec {
-  readonly containers: readonly Container[];
-  readonly volumes?: readonly {
-    readonly name: string;
-    readonly emptyDir?: object;
-    readonly persistentVolumeClaim?: { readonly claimName: string };
-  }[];
-  readonly nodeSelector?: Labels;
-  readonly tolerations?: readonly object[];
-}
+export type Variable = NonNullable<Container["env"]>[number];
 
 interface SetSpec {
   readonly replicas: number;
@@ -55,8 +31,6 @@ export interface Selector {
 }
 
 export const setSpec = (set: KubeObject): SetSpec => set["spec"] as SetSpec;
-
-export const podSpec = (pod: KubeObject): PodSpec => pod["spec"] as PodSpec;
 
 export const serviceSpec = (service: KubeObject): ServiceSpec => service["spec"] as ServiceSpec;
 

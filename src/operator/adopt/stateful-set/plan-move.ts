@@ -1,7 +1,7 @@
 /** Plans the move of a StatefulSet to an Ensemble, from a survey. */
 import { parseMembership } from "../../../admin/index.ts";
 import { assertDefined } from "../../../base/index.ts";
-import type { KubeObject } from "../../../kube/index.ts";
+import { podSpecOf, type KubeObject } from "../../../kube/index.ts";
 import { readEnsemble } from "../../api/parse-ensemble.ts";
 import { MEMBER_PORTS, memberLabels } from "../../desired/child.ts";
 import { finding, type Finding } from "../finding.ts";
@@ -15,7 +15,7 @@ import {
   isHead,
 } from "./find-risks.ts";
 import type { Move } from "./move-record.ts";
-import { podSpec, setSpec } from "./old-objects.ts";
+import { setSpec } from "./old-objects.ts";
 import { manifestOf } from "./own-objects.ts";
 import { prepareServers, volumeOf } from "./prepare-servers.ts";
 import type { OldProcess } from "./read-process.ts";
@@ -154,7 +154,7 @@ function carryPods({ set, objects }: Survey, { pod, process }: Sample, spec: Siz
 }
 
 function describePods({ pod, process }: Sample): Finding {
-  const others = podSpec(pod).containers.filter(({ name }) => name !== process.container);
+  const others = podSpecOf(pod).containers.filter(({ name }) => name !== process.container);
   const sidecars = others.map(({ name }) => `, and no container ${name}`).join("");
   const message = `Members get no labels, annotations or affinity of the old pods${sidecars}`;
   const fix = "To change the Ensemble, edit the YAML and apply it with kubectl before --apply.";

@@ -3,12 +3,12 @@
  * reconfiguration, a super user, and for a standalone server a quorum of one.
  */
 import { posix } from "node:path";
-import type { KubeObject } from "../../../kube/index.ts";
+import { podSpecOf, type KubeObject, type PodSpec } from "../../../kube/index.ts";
 import { isYes } from "../../member-settings.ts";
 import { ownersOf } from "../../objects/cluster-reader.ts";
 import { finding, type Finding } from "../finding.ts";
 import { PRAVEGA_KIND } from "./find-managers.ts";
-import { podSpec, type PodSpec, type Variable } from "./old-objects.ts";
+import { type Variable } from "./old-objects.ts";
 import type { OldProcess } from "./read-process.ts";
 
 export interface Preparation {
@@ -85,7 +85,7 @@ export function volumeOf(
   { container }: OldProcess,
   file: string,
 ): NonNullable<PodSpec["volumes"]>[number] | null {
-  const { containers, volumes = [] } = podSpec(pod);
+  const { containers, volumes = [] } = podSpecOf(pod);
   const [mount] = (containers.find(({ name }) => name === container)?.volumeMounts ?? [])
     .filter(({ mountPath }) => posix.join(file, "/").startsWith(posix.join(mountPath, "/")))
     .sort((a, b) => b.mountPath.length - a.mountPath.length);

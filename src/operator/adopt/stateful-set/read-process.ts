@@ -4,11 +4,10 @@
  */
 import { posix } from "node:path";
 import { EnsembleError } from "../../../base/index.ts";
-import type { KubeObject } from "../../../kube/index.ts";
+import { podSpecOf, type KubeObject } from "../../../kube/index.ts";
 import { execInPod, type Cluster } from "../../../kube/user/index.ts";
 import { readAnswer } from "../../../system/index.ts";
 import { parseSettings, settingsOfProperties, type Settings } from "../read-old-server.ts";
-import { podSpec } from "./old-objects.ts";
 
 export interface OldProcess {
   readonly container: string;
@@ -49,7 +48,7 @@ const READ_MS_MAX = 30_000;
 
 /** Returns null if no container of the pod runs Apache ZooKeeper. @throws EnsembleError */
 export async function readProcess(cluster: Cluster, pod: KubeObject): Promise<OldProcess | null> {
-  for (const { name: container } of podSpec(pod).containers) {
+  for (const { name: container } of podSpecOf(pod).containers) {
     const run = (...words: string[]) => ask(cluster, { pod: pod.metadata.name, container }, words);
     const parts = (await run("sh", "-c", LOOK))?.split("\0").slice(0, -1);
     if (parts === undefined) continue;

@@ -37,7 +37,12 @@ export async function readAdminPassword(
   if (!mayCreate) return null;
   const password = randomBytes(PASSWORD_BYTES).toString("base64url");
   const { metadata, ...rest } = buildAdminSecret(owner, password);
-  return passwordOf(await client.create(SECRET, { ...rest, metadata: { ...metadata } }));
+  try {
+    return passwordOf(await client.create(SECRET, { ...rest, metadata: { ...metadata } }));
+  } catch (error) {
+    if (!(error instanceof KubeError) || !error.isRefusal) throw error;
+    throw new OperatorError("OBJECT_REFUSED", error.said, error);
+  }
 }
 
 function passwordOf(secret: KubeObject): string {

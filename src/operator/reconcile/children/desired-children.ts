@@ -2,7 +2,7 @@
  * Builds all objects that an ensemble must have around its pods, for one set of decisions. Without
  * a quorum nobody knows the members, so the last list that was written stays in force.
  */
-import type { KubeObject, Manifest } from "../../../kube/index.ts";
+import { templateOf, type KubeObject, type Manifest } from "../../../kube/index.ts";
 import type { Ensemble } from "../../api/index.ts";
 import { replaceAfterSecondsOf } from "../../api/placement.ts";
 import { buildAliases } from "../../desired/aliases.ts";
@@ -36,7 +36,7 @@ import type {
 import { componentOf } from "../../plan/ensemble-view.ts";
 import { isCopy } from "../../plan/record.ts";
 import { memberContainerOf } from "../observe/observe-pods.ts";
-import { volumeSizesOf } from "./volumes.ts";
+import { claimTemplatesOf } from "./volumes.ts";
 
 /** The existing StatefulSets. */
 export interface LiveSets {
@@ -119,14 +119,14 @@ export function buildChildren(owner: Owner, decisions: ChildDecisions): Manifest
       component: "member",
       replicas: sizes.members,
       ...laterParts(ensemble, decisions.live.sets.members, pods.image),
-      volumeSizes: volumeSizesOf(decisions.live.sets.members),
+      ...claimTemplatesOf(decisions.live.sets.members),
     }),
     buildStatefulSet(owner, {
       ...pods,
       component: "observer",
       replicas: sizes.observers,
       ...laterParts(ensemble, decisions.live.sets.observers, pods.image),
-      volumeSizes: volumeSizesOf(decisions.live.sets.observers),
+      ...claimTemplatesOf(decisions.live.sets.observers),
     }),
   ];
   return children.filter((child) => child !== null).map((child) => child as Manifest);
@@ -141,9 +141,7 @@ function laterParts(
   set: KubeObject | undefined,
   image: string,
 ): Pick<PodOptions, "releasesNodes" | "tellsPodUid"> {
-  const { template = {} } = (set?.["spec"] ?? {}) as {
-    readonly template?: { readonly metadata?: { readonly annotations?: object } };
-  };
+  const template = templateOf(set);
   const container = memberContainerOf(template);
   if (container?.image !== image) return {};
   return {

@@ -7,18 +7,12 @@ import type { KubeClient, KubeObject, Manifest, ResourceType } from "../../../ku
 import type { Ensemble } from "../../api/index.ts";
 import type { TlsSecrets } from "../../certificates/read-secrets.ts";
 import { formatCertificates } from "../../certificates/stores.ts";
-import { membersServiceName } from "../../desired/child.ts";
+import { membersServiceName, type Owner } from "../../desired/child.ts";
 import { configMapName } from "../../desired/index.ts";
 import { dashboardName } from "../../desired/monitoring.ts";
 import { bundleName } from "../../desired/tls.ts";
 import type { AppliedChildren } from "../../objects/applied-children.ts";
-import {
-  assertOurs,
-  findNamesake,
-  isOurs,
-  isOwnedBy,
-  type ChildOwner,
-} from "../../objects/child-writer.ts";
+import { assertOurs, findNamesake, isOurs, isOwnedBy } from "../../objects/child-writer.ts";
 import type { ClusterReader, FullName } from "../../objects/cluster-reader.ts";
 import { OPTIONAL_CHILDREN } from "../../objects/resources.ts";
 import type { Membership, Sizes } from "../../plan/ensemble-observed.ts";
@@ -63,7 +57,7 @@ export interface ChildContext {
  */
 export async function readChildren(
   { reader, cached }: { readonly reader: ClusterReader; readonly cached: ClusterReader },
-  owner: ChildOwner,
+  owner: Owner,
 ): Promise<LiveChildren> {
   const name: FullName = owner.ensemble.metadata;
   const isChild = (child: KubeObject | undefined): child is KubeObject =>
@@ -96,7 +90,7 @@ export function isVital({ kind, metadata }: Manifest, ensemble: Ensemble): boole
  *
  * @throws what `assertOurs()` throws.
  */
-export async function assertNamesFree(client: KubeClient, owner: ChildOwner): Promise<void> {
+export async function assertNamesFree(client: KubeClient, owner: Owner): Promise<void> {
   const { name, namespace } = owner.ensemble.metadata;
   const names = [
     ["apps/v1", STATEFUL_SET.kind, name],

@@ -3,16 +3,21 @@
  * budget, and the objects for the Prometheus operator. Nothing waits for them. If one cannot be
  * created or changed, the operator reports that and tries again later.
  */
-import { ENDPOINT_SLICE, KubeError } from "../../../kube/index.ts";
-import type { EventRecorder, KubeClient, KubeObject, Manifest } from "../../../kube/index.ts";
+import { ENDPOINT_SLICE, KubeError, SECRET, type KubeObject } from "../../../kube/index.ts";
+import type { EventRecorder, KubeClient, Manifest } from "../../../kube/index.ts";
 import type { Timers } from "../../../system/index.ts";
 import { buildPodAliases, isForPodAliases } from "../../desired/aliases.ts";
-import { findNamesake, isOwnedBy, putChild } from "../../objects/child-writer.ts";
+import { addedMetadata } from "../../desired/child.ts";
+import { adminSecretName } from "../../desired/identity.ts";
+import { memberTlsName, needsCertificates, ownAuthorityName } from "../../desired/tls.ts";
+import { deleteChild, deleteUnwatched, isOurs, putChild } from "../../objects/child-writer.ts";
+import { FreshReader, isBeingDeleted } from "../../objects/cluster-reader.ts";
 import { recordEvent } from "../../objects/record-event.ts";
-import { MONITORING, UNWATCHED, childType } from "../../objects/resources.ts";
+import { MONITORING, UNWATCHED } from "../../objects/resources.ts";
 import type { EnsembleMemory } from "../ensemble-memory.ts";
 import type { Observation } from "../observe/observe.ts";
 import { nameOf, troubleOf } from "./child-trouble.ts";
+import { hasAdded, putAdded } from "./common-metadata.ts";
 import { buildMonitoring } from "./desired-children.ts";
 import { isVital, liveOf } from "./live-children.ts";
 
@@ -40,14 +45,9 @@ export async function keepOptional(
   const attempts = optional.map(async (child) => {
     const there = liveOf(live, child);
     const isDone = memory.applied.isApplied(child, there);
-    await attempt(child, isDone, () => putChild(child, there, owner, tools));
+    await attempt(child, isDone, () => putChild(child, there, tools));
   });
-  const removals = surplus.map((child) =>
-    attempt(child, false, async () => {
-      await remove(child, options);
-      memory.applied.forget(child.metadata.uid);
-    }),
-  );
+  const removals = surplus.map((child) => attempt(child, false, () => deleteChild(child, tools)));
   const slices = buildSlices(observation);
   const unwatched = [...buildMonitoring(owner), ...slices];
   const hasSlice =
@@ -64,13 +64,23 @@ export async function keepOptional(
       metadata: { name, namespace },
     };
     await attempt(child, isDone, async () => {
-      if (manifest !== undefined) await putChild(manifest, undefined, owner, tools);
-      else await removeUnwatched(child, owner.uid, options);
+      if (manifest !== undefined) await putChild(manifest, undefined, tools);
+      else await deleteUnwatched(child, owner.uid, tools);
       memory.unwatched.set(kind, text);
     });
   });
-  await Promise.all([...attempts, ...removals, ...reports]);
-  const names = new Set([...optional, ...surplus, ...unwatched].map(nameOf));
+  const added = addedMetadata(ensemble.spec.commonMetadata);
+  const others = [...observation.claims, ...(await readOwnSecrets(observation, memory, options))];
+  const unlabelled = others.filter((one) => !hasAdded(one.metadata, added) && !isBeingDeleted(one));
+  const labellings = unlabelled.map((one) =>
+    attempt({ ...one, added }, false, async () => {
+      await putAdded(one, added, options.client);
+      if (one.kind === SECRET.kind) memory.tlsSecrets.expire();
+    }),
+  );
+  await Promise.all([...attempts, ...removals, ...reports, ...labellings]);
+  if (unlabelled.length === 0) memory.labelledWith = JSON.stringify(added);
+  const names = new Set([...optional, ...surplus, ...unwatched, ...unlabelled].map(nameOf));
   for (const name of memory.putAside.keys()) if (!names.has(name)) memory.putAside.delete(name);
 
   async function attempt(
@@ -96,6 +106,30 @@ export async function keepOptional(
   }
 }
 
+/** Returns the operator's Secrets, unless they are known to have the wanted `commonMetadata`. */
+async function readOwnSecrets(
+  { ensemble, object }: Observation,
+  memory: EnsembleMemory,
+  { client }: OptionalOptions,
+): Promise<KubeObject[]> {
+  if (memory.labelledWith === JSON.stringify(addedMetadata(ensemble.spec.commonMetadata)))
+    return [];
+  const tls = needsCertificates(ensemble) ? [ownAuthorityName, memberTlsName] : [];
+  const { namespace } = ensemble.metadata;
+  const reads = [adminSecretName, ...tls].map((nameFor) =>
+    new FreshReader(client)
+      .get(SECRET, { namespace, name: nameFor(ensemble) })
+      .catch(unlessForbidden),
+  );
+  const owner = { ensemble, uid: object.metadata.uid };
+  return (await Promise.all(reads)).flatMap((one) => (one && isOurs(one, owner) ? one : []));
+}
+
+/** Whoever needs a Secret reports that it cannot be read. */
+function unlessForbidden(error: unknown): undefined {
+  if (!(error instanceof KubeError) || error.code !== "FORBIDDEN") throw error;
+}
+
 function buildSlices({ ensemble, object, live }: Observation): Manifest[] {
   const service = live.optional.find(
     ({ kind, metadata }) => kind === "Service" && metadata.name === ensemble.metadata.name,
@@ -103,28 +137,4 @@ function buildSlices({ ensemble, object, live }: Observation): Manifest[] {
   const { clusterIP } = (service?.["spec"] ?? {}) as { readonly clusterIP?: string };
   const slice: object | null = buildPodAliases({ ensemble, uid: object.metadata.uid }, clusterIP);
   return slice === null ? [] : [slice as Manifest];
-}
-
-async function remove(child: KubeObject, { client }: OptionalOptions): Promise<void> {
-  const { uid, resourceVersion } = child.metadata;
-  try {
-    await client.delete(childType(child), child.metadata, { uid, resourceVersion });
-  } catch (error) {
-    // The object was already gone, and the watch has not reported it yet.
-    if (!(error instanceof KubeError) || error.code !== "NOT_FOUND") throw error;
-  }
-}
-
-/** Deletes an unwatched object. An operator that may not read such objects never created any. */
-async function removeUnwatched(
-  child: Manifest,
-  uid: string,
-  options: OptionalOptions,
-): Promise<void> {
-  try {
-    const there = await findNamesake(options.client, child);
-    if (there !== undefined && isOwnedBy(there, uid)) await remove(there, options);
-  } catch (error) {
-    if (!(error instanceof KubeError) || error.code !== "FORBIDDEN") throw error;
-  }
 }

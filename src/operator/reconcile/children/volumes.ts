@@ -6,6 +6,8 @@
  */
 import { KubeError, CLAIM, type KubeClient, type KubeObject } from "../../../kube/index.ts";
 import type { Ensemble } from "../../api/index.ts";
+import type { CommonMetadata } from "../../api/pod-schema.ts";
+import { addedMetadata } from "../../desired/child.ts";
 import { isLess } from "../../desired/index.ts";
 import { podName } from "../../desired/member-names.ts";
 import { componentLabels } from "../../desired/pod-template.ts";
@@ -14,6 +16,7 @@ import { FIELD_MANAGER } from "../../objects/resources.ts";
 import { OperatorError } from "../../operator-error.ts";
 import type { ClaimGrowth, ObservedMember } from "../../plan/ensemble-observed.ts";
 import { componentOf } from "../../plan/ensemble-view.ts";
+import { hasAdded } from "./common-metadata.ts";
 import type { GrowthRefusals } from "./growth-refusals.ts";
 
 interface ClaimFields {
@@ -78,18 +81,23 @@ export function growthOf(claim: KubeObject, context: GrowthContext): ClaimGrowth
   return nodeError === undefined ? "underway" : "failed";
 }
 
-/** Returns the sizes of the volumes that a StatefulSet creates, by volume name. */
-export function volumeSizesOf(set: KubeObject | undefined): VolumeSizes {
+/** Returns what a StatefulSet gives the claims that it creates. */
+export function claimTemplatesOf(set: KubeObject | undefined): {
+  readonly volumeSizes: VolumeSizes;
+  readonly claimMetadata: CommonMetadata | undefined;
+} {
   const { volumeClaimTemplates = [] } = (set?.["spec"] ?? {}) as {
     readonly volumeClaimTemplates?: readonly (ClaimFields & {
-      readonly metadata?: { readonly name?: string };
+      readonly metadata: CommonMetadata & { readonly name: string };
     })[];
   };
   const entries = volumeClaimTemplates.flatMap(({ metadata, spec }) => {
     const size = spec?.resources?.requests?.storage;
-    return metadata?.name === undefined || size === undefined ? [] : [[metadata.name, size]];
+    return size === undefined ? [] : [[metadata.name, size] as const];
   });
-  return Object.fromEntries(entries) as VolumeSizes;
+  const { labels, annotations } = volumeClaimTemplates[0]?.metadata ?? {};
+  const claimMetadata = set && { ...(labels && { labels }), ...(annotations && { annotations }) };
+  return { volumeSizes: Object.fromEntries(entries), claimMetadata };
 }
 
 /** Returns the sizes of the largest existing volumes, by volume name. */
@@ -115,11 +123,19 @@ export interface GrowthOptions {
 
 /** Whether a StatefulSet creates smaller volumes than wanted. */
 export function isOutgrown(set: KubeObject | undefined, ensemble: Ensemble): boolean {
-  const sizes = volumeSizesOf(set);
+  const sizes = claimTemplatesOf(set).volumeSizes;
   return Object.entries(volumesOf(ensemble)).some(([name, { size }]) => {
     const has = sizes[name];
     return has !== undefined && isLess(has, size);
   });
+}
+
+/** Whether a StatefulSet creates claims with another `commonMetadata` than is wanted. */
+export function isMislabelled(set: KubeObject | undefined, { spec }: Ensemble): boolean {
+  const { claimMetadata } = claimTemplatesOf(set);
+  // What a webhook has added does not count, because it would be added again.
+  const wanted = addedMetadata(spec.commonMetadata);
+  return claimMetadata !== undefined && !hasAdded(claimMetadata, wanted);
 }
 
 /**
@@ -145,9 +161,7 @@ export async function growClaim(
   try {
     await client.apply(CLAIM, { apiVersion, kind, metadata, spec }, options);
   } catch (error) {
-    const isRefused =
-      error instanceof KubeError && (error.code === "FORBIDDEN" || error.code === "INVALID");
-    if (!isRefused) throw error;
+    if (!(error instanceof KubeError) || !error.isRefusal) throw error;
     refusals.add(uid, storage, wallMs);
     const problem = `Claim ${name} cannot grow to ${storage}: ${error.message}`;
     throw new OperatorError("GROWTH_REFUSED", problem, error);

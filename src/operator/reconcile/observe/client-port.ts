@@ -2,7 +2,7 @@
  * Finds the port at which members listen for clients. It is in their lines in the membership, which
  * each member keeps on its volume. A different port of their Service does not change it.
  */
-import type { KubeObject } from "../../../kube/index.ts";
+import { templateOf, type KubeObject } from "../../../kube/index.ts";
 import { CLIENT_PORT } from "../../desired/child.ts";
 import type { ImportedServer, Membership } from "../../plan/ensemble-observed.ts";
 import type { LiveSets } from "../children/desired-children.ts";
@@ -17,8 +17,7 @@ export function clientPortOf(
   const ports = [...(committed?.clientPorts ?? [])];
   const own = ports.find(([sid]) => imported.every((server) => server.sid !== sid));
   if (own !== undefined) return own[1];
-  const { template } = ((members ?? observers)?.["spec"] ?? {}) as { readonly template?: object };
-  return declaredPortOf(template ?? {});
+  return declaredPortOf(templateOf(members ?? observers));
 }
 
 /** Returns the client port that a pod or a pod template declares. */

@@ -56,6 +56,7 @@ export class KnownNodes {
 
   /** Returns null after a failure that may pass. Members are managed without their nodes too. */
   async #ask(name: string): Promise<NodeFacts | null> {
+    if (name === "") return UNKNOWN;
     try {
       return factsOf(await this.#client.get(NODE, { name }));
     } catch (error) {

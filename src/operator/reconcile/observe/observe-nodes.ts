@@ -1,10 +1,12 @@
-/** Adds to members what the planner needs to move them: their nodes, and facts about their pods. */
-import type { KubeObject } from "../../../kube/index.ts";
-import type { Ensemble } from "../../api/index.ts";
+/** Adds to members what the planner needs to move them: nodes, kept volumes and probes. */
+import { nodeNameOf, type KubeClient, type KubeObject } from "../../../kube/index.ts";
 import { tellsPodUid } from "../../desired/placement.ts";
 import { volumesOf } from "../../desired/stateful-set.ts";
-import { annotationsOf, nodeNameOf } from "../../objects/cluster-reader.ts";
+import { annotationsOf, createdMsOf } from "../../objects/cluster-reader.ts";
 import type { ObservedMember, ObservedNode } from "../../plan/ensemble-observed.ts";
+import { volumeNameOf, type KeptVolume } from "../children/kept-volumes.ts";
+import type { Subject } from "../children/live-children.ts";
+import { readProbe } from "../children/probes.ts";
 import { NODE_AGE_MS_MAX, type KnownNodes } from "./known-nodes.ts";
 import { memberContainerOf } from "./observe-pods.ts";
 
@@ -14,13 +16,18 @@ const SELECTED_NODE = "volume.kubernetes.io/selected-node";
 /** How old an answer about a node may be while its member does not serve. */
 const SUSPECT_AGE_MS_MAX = 5000;
 
+/** A StatefulSet creates a pod at once after its claims. Time stamps have whole seconds. */
+const FIRST_POD_MS = 2000;
+
 /** The objects of an ensemble, and the way to their nodes. */
-export interface NodeContext {
-  readonly ensemble: Ensemble;
+export interface NodeContext extends Subject {
+  readonly client: KubeClient;
   /** By server id. */
   readonly pods: ReadonlyMap<number, KubeObject>;
   readonly claims: readonly KubeObject[];
   readonly nodes: KnownNodes;
+  /** Null if the operator cannot keep volumes. */
+  readonly kept: readonly KeptVolume[] | null;
   /** Whether an action may follow, so that the nodes of troubled members are read again. */
   readonly isFresh: boolean;
   /** The time of day. */
@@ -37,16 +44,63 @@ export function withNodes(
   const fencing = members.filter(({ report }) => report?.fenced !== undefined);
   const images = new Set(fencing.map(({ sid }) => imageOf(sid)));
   const volumeCount = Object.keys(volumesOf(context.ensemble)).length;
+  const { conditions = [] } = context.ensemble.status ?? {};
+  const isCrowded =
+    conditions.some(({ reason }) => reason.startsWith("Majority")) &&
+    members.some(({ report }) => report?.fenced?.length);
+  // A member that has left may have nothing but a kept volume.
+  const known = new Set(members.map(({ sid }) => sid));
+  const gone = new Set(context.kept?.flatMap(({ sid }) => (known.has(sid) ? [] : sid)));
+  const all = [
+    ...members,
+    ...[...gone].map((sid) => ({ sid, pod: null, claims: [], report: null })),
+  ];
   return Promise.all(
-    members.map(async (member) => {
+    all.map(async (given) => {
+      const member = await withKept(given, context);
       const { sid, pod, claims } = member;
       const container = memberContainerOf(context.pods.get(sid) ?? {});
       const canBeFenced = tellsPodUid(container) && images.has(container?.image);
       const lacksClaim = pod?.trouble === "unschedulable" && claims.length < volumeCount;
+      const unplacedForMs = unplacedMsOf(member, context);
       const node = await observeNode(member, context);
-      return { ...member, pod: pod && { ...pod, canBeFenced, lacksClaim }, node };
+      const mayHaveProbe = node?.state === "lost" || isCrowded;
+      const probe = mayHaveProbe ? await readProbe(context.client, context, sid) : undefined;
+      const facts = { canBeFenced, lacksClaim, unplacedForMs };
+      return { ...member, pod: pod && { ...pod, ...facts }, node, probe };
     }),
   );
+}
+
+async function withKept(member: ObservedMember, context: NodeContext): Promise<ObservedMember> {
+  if (context.kept === null) return member;
+  const own = context.kept.filter(({ sid }) => sid === member.sid);
+  const claimOf = ({ object }: KeptVolume) =>
+    context.claims.find((claim) => volumeNameOf(claim) === object.metadata.name);
+  const claims = member.claims.map((claim) => {
+    return { ...claim, isKept: own.some((one) => claimOf(one)?.metadata.uid === claim.uid) };
+  });
+  const left = own.filter((one) => claimOf(one) === undefined);
+  if (left[0] === undefined) return { ...member, claims };
+  const { state } = await context.nodes.read(left[0].node, suspectAgeMsOf(context));
+  const isRecalled = left.every((one) => one.isRecalled);
+  return { ...member, claims, former: { isNodeReady: state === "ready", isRecalled } };
+}
+
+function unplacedMsOf({ sid, claims }: ObservedMember, context: NodeContext): number | undefined {
+  const pod = context.pods.get(sid);
+  if (pod === undefined || nodeNameOf(pod) !== null) return undefined;
+  const mayBeUsed = context.claims.some(
+    (object) =>
+      claims.some(({ uid, isKept }) => uid === object.metadata.uid && isKept !== true) &&
+      volumeNameOf(object) !== "" &&
+      !(createdMsOf(pod) - createdMsOf(object) <= FIRST_POD_MS),
+  );
+  return mayBeUsed ? undefined : Math.max(0, context.wallMs - createdMsOf(pod));
+}
+
+function suspectAgeMsOf({ isFresh }: NodeContext): number {
+  return isFresh ? 0 : SUSPECT_AGE_MS_MAX;
 }
 
 async function observeNode(
@@ -58,7 +112,7 @@ async function observeNode(
   const place = name === null ? lastPlaceOf(member, context) : { name, podUid: member.pod?.uid };
   if (place === null) return undefined;
   const isSuspect = member.pod !== null && (!member.pod.isReady || member.report === null);
-  const suspectAgeMs = context.isFresh ? 0 : SUSPECT_AGE_MS_MAX;
+  const suspectAgeMs = suspectAgeMsOf(context);
   const facts = await context.nodes.read(place.name, isSuspect ? suspectAgeMs : NODE_AGE_MS_MAX);
   const { state, zone, lostSinceMs } = facts;
   // A pod without a node gets the whole time to find one. Kubernetes removes those of a gone node.
@@ -73,10 +127,11 @@ function lastPlaceOf(
   { sid, claims }: ObservedMember,
   context: NodeContext,
 ): { readonly name: string; readonly podUid: string | undefined } | null {
-  const marked = claims.find(({ ensembleUid }) => ensembleUid !== null);
+  const marked = claims.find(({ ensembleUid, isKept }) => ensembleUid !== null || isKept === true);
   const claim = context.claims.find(({ metadata }) => metadata.uid === marked?.uid);
   if (claim === undefined) return null;
   const recorded = context.ensemble.status?.members?.find(({ id }) => id === sid);
-  const name = recorded?.node ?? annotationsOf(claim)[SELECTED_NODE];
+  const kept = context.kept?.find(({ object }) => object.metadata.name === volumeNameOf(claim));
+  const name = kept?.node ?? recorded?.node ?? annotationsOf(claim)[SELECTED_NODE];
   return name === undefined ? null : { name, podUid: recorded?.podUid };
 }

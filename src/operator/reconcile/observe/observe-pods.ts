@@ -2,7 +2,8 @@
  * Converts pods, claims and StatefulSets to the planner's input. Although they come from the API
  * server, fields may be missing: a new pod has hardly any status.
  */
-import type { KubeObject } from "../../../kube/index.ts";
+import { conditionOf, containerOf, isPodReady, podSpecOf, statusOf } from "../../../kube/index.ts";
+import type { Container, KubeObject, PodStatus } from "../../../kube/index.ts";
 import { FOREIGN_VOLUME_EXIT_CODE } from "../../../wire/index.ts";
 import { homeOf } from "../../desired/member-names.ts";
 import { parseCopyReport } from "../../desired/member-orders.ts";
@@ -10,20 +11,10 @@ import { MEMBER_CONTAINER } from "../../desired/pod-template.ts";
 import { TLS_MOUNT } from "../../desired/tls.ts";
 import { annotationsOf } from "../../objects/cluster-reader.ts";
 import { isAbandoned, isBeingDeleted, labelsOf, ownersOf } from "../../objects/cluster-reader.ts";
-import { conditionOf, containerOf, isPodReady, statusOf } from "../../objects/pod-status.ts";
-import type { PodStatus } from "../../objects/pod-status.ts";
 import { HOME, MOVE } from "../../objects/resources.ts";
 import type { ObservedClaim, ObservedPod, PodTrouble } from "../../plan/ensemble-observed.ts";
 import { growthOf, type GrowthContext } from "../children/volumes.ts";
 import { readMarks } from "./claim-marks.ts";
-
-interface Container {
-  readonly name?: string;
-  readonly image?: string;
-  readonly env?: readonly { readonly name?: string }[];
-  readonly resources?: { readonly limits?: { readonly memory?: string } };
-  readonly ports?: readonly { readonly name?: string; readonly containerPort?: number }[];
-}
 
 const IMAGE_REASONS: ReadonlySet<string> = new Set([
   "ErrImagePull",
@@ -69,7 +60,7 @@ function copySignsOf(
   const { state, lastState } = containerOf(status, MEMBER_CONTAINER) ?? {};
   const { exitCode, message = "" } = state?.terminated ?? lastState?.terminated ?? {};
   const copiedFrom = exitCode === FOREIGN_VOLUME_EXIT_CODE ? parseCopyReport(message) : null;
-  const { initContainers = [] } = (pod["spec"] ?? {}) as { readonly initContainers?: Container[] };
+  const { initContainers = [] } = podSpecOf(pod);
   const isBeingFilled =
     initContainers.some(({ name }) => name === FILLING_CONTAINER) &&
     conditionOf(status, "Initialized")?.status !== "True";
@@ -93,8 +84,7 @@ export function podIpOf(pod: KubeObject): string | null {
 
 /** Returns the member's container in a pod or pod template, which may have other containers. */
 export function memberContainerOf(pod: object): Container | undefined {
-  const { spec } = pod as { readonly spec?: { readonly containers?: readonly Container[] } };
-  return spec?.containers?.find(({ name }) => name === MEMBER_CONTAINER);
+  return podSpecOf(pod).containers.find(({ name }) => name === MEMBER_CONTAINER);
 }
 
 /** Returns the end of the log of a member's last process, if its pod reports that. */
@@ -168,6 +158,5 @@ function troubleOf(status: PodStatus): PodTrouble | null {
 
 /** True if a pod mounts the members' Secret. */
 export function hasCertificates(pod: KubeObject): boolean {
-  const spec = pod["spec"] as { readonly volumes?: readonly { name: string }[] } | undefined;
-  return spec?.volumes?.some(({ name }) => name === TLS_MOUNT.name) ?? false;
+  return podSpecOf(pod).volumes?.some(({ name }) => name === TLS_MOUNT.name) ?? false;
 }

@@ -2,7 +2,7 @@
  * Converts what the API server and the members report to the planner's input. It changes nothing
  * and decides nothing.
  */
-import { CLAIM, POD, type KubeObject } from "../../../kube/index.ts";
+import { CLAIM, POD, type KubeClient, type KubeObject } from "../../../kube/index.ts";
 import type { Ensemble } from "../../api/index.ts";
 import { observeCertificates } from "../../certificates/observe-tls.ts";
 import { tlsOptionsOf } from "../../certificates/stores.ts";
@@ -24,9 +24,10 @@ import { componentOf } from "../../plan/ensemble-view.ts";
 import { readRecord } from "../../plan/record.ts";
 import { isFoundingMap } from "../children/desired-children.ts";
 import type { GrowthRefusals } from "../children/growth-refusals.ts";
+import type { KeptVolume, KeptVolumes } from "../children/kept-volumes.ts";
 import { areCurrent, compareAtRest, readChildren } from "../children/live-children.ts";
 import type { ComparedChildren, LiveChildren, Subject } from "../children/live-children.ts";
-import { isOutgrown, type GrowthContext } from "../children/volumes.ts";
+import { isMislabelled, isOutgrown, type GrowthContext } from "../children/volumes.ts";
 import { isDownForLong } from "../status/degraded.ts";
 import { clientPortOf, declaredPortOf } from "./client-port.ts";
 import { findCopySources } from "./copy-sources.ts";
@@ -49,7 +50,10 @@ export interface ObserveOptions {
   /** The reader for objects that no irreversible decision depends on. */
   readonly cached: ClusterReader;
   readonly members: MemberAccess;
+  readonly client: KubeClient;
   readonly nodes: KnownNodes;
+  readonly keptVolumes: KeptVolumes;
+  readonly ownMoves: number;
   readonly applied: AppliedChildren;
   /** Whether to read the current state of everything, and rely on nothing that is remembered. */
   readonly isFresh: boolean;
@@ -70,6 +74,7 @@ export interface Observation extends Subject {
   /** By server id. */
   readonly pods: ReadonlyMap<number, KubeObject>;
   readonly claims: readonly KubeObject[];
+  readonly kept: readonly KeptVolume[];
   /** The existing children, both those that members need and the optional ones. */
   readonly live: LiveChildren;
   /** The wanted children, for the present sizes. */
@@ -112,7 +117,10 @@ export async function observe(
     lastZxids,
     settingsDigest,
   });
-  const members = await withNodes(joined, { ...options, ensemble, pods, claims });
+  const mayLeave = joined.some(({ pod, claims: own }) => !pod?.isReady || own[0]?.isToMove);
+  const isUrgent = options.isFresh && mayLeave && recorded.phase === "Running";
+  const kept = await options.keptVolumes.read(options.client, ensemble, isUrgent);
+  const members = await withNodes(joined, { ...options, ...subject, pods, claims, kept });
   const compared = compareAtRest(subject, { live, committed });
   const leader = members.find(({ report }) => report?.role === "leader")?.sid ?? null;
   const observed: EnsembleObserved = {
@@ -126,19 +134,21 @@ export async function observe(
         observers: sets.observers?.replicas ?? null,
       },
       outgrown: COMPONENTS.filter((component) => isOutgrown(live.sets[component], ensemble)),
+      mislabelled: COMPONENTS.filter((one) => isMislabelled(live.sets[one], ensemble)),
     },
     committed,
     members,
     copiedFrom: findCopySources(homeOf(name), claims, live.configMap),
     isDownForLong: isDownForLong(ensemble.status, wallMs),
     failedHandOvers: options.failedHandOvers(leader),
+    ownMoves: options.ownMoves,
     importable: recorded.phase === null ? await readImportable(subject, options, signal) : null,
     certificates: tlsSecrets ? observeCertificates(ensemble, tlsSecrets, wallMs) : undefined,
     fileProblems: isBeingDeleted(subject.object)
       ? []
       : await options.fileProblems(needsOf(recorded.saslStep, reports.values())),
   };
-  return { ...subject, observed, target, pods, claims, live, compared };
+  return { ...subject, observed, target, pods, claims, kept: kept ?? [], live, compared };
 }
 
 /** Returns the members that can be asked, and how to ask them. */

@@ -3,12 +3,12 @@
  * pod. If a quota or a policy refuses a pod, the explanation is only in an Event of its
  * StatefulSet.
  */
-import type { KubeClient } from "../../../kube/index.ts";
+import type { KubeClient, KubeObject } from "../../../kube/index.ts";
 import type { ConditionFact } from "../../api/conditions.ts";
-import { memberIdOf } from "../../desired/index.ts";
 import { podName } from "../../desired/member-names.ts";
+import { createdMsOf } from "../../objects/cluster-reader.ts";
 import { commandErrorOf, findMountFailure, readEvents } from "../../objects/pod-failures.ts";
-import { sidsOf } from "../../plan/ensemble-view.ts";
+import { componentOf, sidsOf } from "../../plan/ensemble-view.ts";
 import {
   lastLogOf,
   memberContainerOf,
@@ -34,12 +34,9 @@ const KILLED_MS = 60 * 60_000;
 /** The reasons of Degraded that a lack of memory can explain. */
 const EFFECTS_OF_KILLS = new Set(["QuorumLost", "MemberFailing", "MemberUnavailable"]);
 
-/** The message that the StatefulSet controller writes. */
-const REFUSAL = /^create Pod (\S+) in StatefulSet \S+ failed error: (.+)$/su;
-
 /** Returns the causes that keep pods from running, as far as they are reported. */
 export async function findPodCauses(
-  { observed, pods, ensemble }: Observation,
+  { observed, pods, ensemble, live }: Observation,
   client: KubeClient,
   wallMs: number,
 ): Promise<PodCause[]> {
@@ -72,30 +69,25 @@ export async function findPodCauses(
   const wanted = { members: sizes.members ?? 0, observers: sizes.observers ?? 0 };
   const missing = sidsOf(wanted, observed.recorded.firstSid).filter((sid) => !pods.has(sid));
   if (missing.length === 0 || !isSettled) return causes;
-  const refusals = await readRefusals(client, ensemble.metadata.namespace, wallMs);
-  for (const sid of missing) {
-    const pod = podName(ensemble, sid);
-    const words = refusals.get(pod);
-    if (words !== undefined) causes.push({ reason: "PodRefused", pod, words });
+  for (const [component, [sid = 0]] of Map.groupBy(missing, componentOf)) {
+    const words = await readRefusal(client, live.sets[component], wallMs);
+    if (words !== null) causes.push({ reason: "PodRefused", pod: podName(ensemble, sid), words });
   }
   return causes;
 }
 
-/** Returns the latest explanation for each refused pod; empty if Events cannot be read. */
-async function readRefusals(
+/** Returns why a StatefulSet could last not create a pod or a claim; null if no Event says so. */
+async function readRefusal(
   client: KubeClient,
-  namespace: string,
+  set: KubeObject | undefined,
   wallMs: number,
-): Promise<Map<string, string>> {
-  const refusals = new Map<string, string>();
-  const fields = "reason=FailedCreate,involvedObject.kind=StatefulSet";
-  const events = await readEvents(client, namespace, fields);
-  for (const { message, lastMs } of events) {
-    const [, pod, words] = REFUSAL.exec(message) ?? [];
-    if (pod === undefined || words === undefined || memberIdOf(pod) === null) continue;
-    if (wallMs - lastMs < REFUSAL_MS) refusals.set(pod, words);
-  }
-  return refusals;
+): Promise<string | null> {
+  if (set === undefined) return null;
+  const { namespace = "", name } = set.metadata;
+  const fields = `reason=FailedCreate,involvedObject.kind=StatefulSet,involvedObject.name=${name}`;
+  const last = (await readEvents(client, namespace, fields)).at(-1);
+  const isOld = last === undefined || wallMs - last.lastMs >= REFUSAL_MS;
+  return isOld || last.lastMs < createdMsOf(set) ? null : last.message;
 }
 
 /** Adds the causes that keep pods from running to the condition Degraded. */

@@ -73,6 +73,14 @@ function nameAction(
       return ["PodAbandoned", `Pod ${pod(action.sid)} was deleted by force`];
     case "deleteClaim":
       return ["VolumeDeleted", `Claim ${action.name} was deleted`];
+    case "requestMove":
+      return ["MemberMoving", `${pod(action.sid)} moves to another node`];
+    case "keepVolumes":
+      return ["VolumeKept", `The volume of ${pod(action.sid)} stays until a new one has all data`];
+    case "recallVolumes":
+      return ["VolumeRecalled", `${pod(action.sid)} goes back to its former volume`];
+    case "releaseVolumes":
+      return ["VolumeReleased", `No volume of ${pod(action.sid)} is kept beyond its claim now`];
     case "growClaim":
       return ["VolumeGrowing", `Claim ${action.name} requests a larger volume`];
     case "orphanPods":
@@ -93,6 +101,7 @@ function nameAction(
       return ["Released", "The ensemble can be deleted"];
     case "applyChildren":
     case "recordSizes":
+    case "placeProbe":
     case "markClaim":
     case "wait":
     case "none":

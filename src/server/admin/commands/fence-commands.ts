@@ -14,10 +14,11 @@ function fence({ facts, parameters, isSuper }: CommandContext): CommandResult {
   if (!isSuper) return { statusCode: 403, data: { error: "Only a super user may fence a server" } };
   const target = parameters.get("target") ?? "";
   if (!isEnsembleId(target)) return refuseParameter("target", "the uid of a pod", target);
-  if (target === facts.config.incarnation) {
+  const replica = facts.parts?.replica;
+  // An incomplete server has counted for nothing, and makes sure in this way that it never will.
+  if (target === facts.config.incarnation && replica?.peer.isIncomplete !== true) {
     return { statusCode: 409, data: { error: "The target is this server" } };
   }
-  const replica = facts.parts?.replica;
   if (replica === undefined) return { statusCode: 503, data: { error: "The server is starting" } };
   replica.peer.fence(target);
   replica.schedule();

@@ -44,7 +44,10 @@ export class FakeCluster {
   addressOf = (index: number): string => `10.0.0.${index}`;
   /** Returns the node of a new pod; null if no node takes it. @default pods run without a node */
   nodeOf: (pod: string) => string | null | undefined = () => undefined;
+  /** Whether a node takes the pod of a probe. */
+  hasRoom = true;
   #addresses = 0;
+  #volumes = 0;
 
   readonly #now: () => string;
 
@@ -64,6 +67,7 @@ export class FakeCluster {
     this.#collect();
     for (const set of this.#server.all("statefulsets")) this.#follow(set);
     this.#reap();
+    for (const job of this.#server.all("jobs")) this.#probe(job);
     for (const pod of this.#server.all("pods")) this.#run(pod);
     for (const claim of this.#server.all("persistentvolumeclaims")) this.#grow(claim);
   }
@@ -92,7 +96,7 @@ export class FakeCluster {
   /** Deletes the children of deleted objects. */
   #collect(): void {
     const uids = new Set(
-      ["ensembles", "statefulsets"].flatMap((kind) =>
+      ["ensembles", "statefulsets", "jobs"].flatMap((kind) =>
         this.#server.all(kind).map(({ metadata }) => metadata.uid),
       ),
     );
@@ -150,10 +154,26 @@ export class FakeCluster {
     }
   }
 
+  #probe({ metadata: { name, uid }, spec }: Stored): void {
+    const { template } = spec as { template: { metadata: Json } };
+    const metadata = {
+      ...template.metadata,
+      name,
+      namespace: "default",
+      ownerReferences: [{ uid }],
+    };
+    const pod = this.#server.get("pods", name) ?? this.#server.create("pods", { metadata });
+    const ended = { name: "ensemble", state: { terminated: { exitCode: 0 } } };
+    const refused = { type: "PodScheduled", status: "False", message: "0/3 nodes are available" };
+    const status = this.hasRoom ? { containerStatuses: [ended] } : { conditions: [refused] };
+    this.#server.patch("pods", pod, { status });
+  }
+
   #tellRefusal(set: string, pod: string, words: string): void {
     this.#server.put("events", `${set}.refused`, {
       reason: "FailedCreate",
-      message: `create Pod ${pod} in StatefulSet ${set} failed error: ${words}`,
+      involvedObject: { kind: "StatefulSet", name: set },
+      message: `Create Pod ${pod} in StatefulSet ${set} failed error: ${words}`,
       lastTimestamp: this.#now(),
     });
   }
@@ -172,17 +192,30 @@ export class FakeCluster {
   #claim(pod: string, set: Stored): void {
     const { selector, volumeClaimTemplates } = set["spec"] as {
       selector: { matchLabels: Json };
-      volumeClaimTemplates: { metadata: { name: string }; spec: ClaimSpec }[];
+      volumeClaimTemplates: { metadata: { name: string; labels?: Json }; spec: ClaimSpec }[];
     };
     for (const { metadata, spec } of volumeClaimTemplates) {
       const name = `${metadata.name}-${pod}`;
       const there = this.#server.get("persistentvolumeclaims", name);
       const capacity = ((there?.["spec"] ?? spec) as ClaimSpec).resources.requests;
       const status = { phase: "Bound", capacity };
-      const labels = selector.matchLabels;
-      const fields = { metadata: { name, namespace: "default", labels }, spec, status };
-      if (there === undefined) this.#server.create("persistentvolumeclaims", fields);
-      else this.#server.patch("persistentvolumeclaims", there, { status });
+      if (there !== undefined) {
+        this.#server.patch("persistentvolumeclaims", there, { status });
+        continue;
+      }
+      this.#volumes += 1;
+      const volumeName = `volume-${this.#volumes}`;
+      const labels = { ...metadata.labels, ...selector.matchLabels };
+      const claim = this.#server.create("persistentvolumeclaims", {
+        metadata: { ...metadata, name, namespace: "default", labels },
+        spec: { ...spec, volumeName },
+        status,
+      });
+      const claimRef = { name, uid: claim.metadata.uid };
+      this.#server.create("persistentvolumes", {
+        metadata: { name: volumeName, namespace: "" },
+        spec: { claimRef, persistentVolumeReclaimPolicy: "Delete" },
+      });
     }
   }
 
@@ -221,6 +254,7 @@ export class FakeCluster {
   #run(pod: Stored): void {
     const [, ensemble = "", set, ordinal] =
       /^(.+?)(-observers)?-([0-9]+)$/.exec(pod.metadata.name) ?? [];
+    if (ordinal === undefined) return;
     const sid = Number(ordinal) + (set === undefined ? 1 : 101);
     const members = this.#members(ensemble);
     const status = pod["status"] as { phase: string; podIP?: string };

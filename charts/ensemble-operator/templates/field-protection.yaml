@@ -1,0 +1,56 @@
+{{- /* An older definition drops the fields that it lacks from all objects, without a word. The
+operator names the fields in use on its lease. */}}
+{{- $name := printf "fields.%s" (include "operator.clusterName" .) }}
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: {{ $name }}
+  labels: {{- include "operator.labels" . | nindent 4 }}
+spec:
+  failurePolicy: Ignore
+  paramKind: { apiVersion: coordination.k8s.io/v1, kind: Lease }
+  matchConstraints:
+    resourceRules:
+    - apiGroups: [apiextensions.k8s.io]
+      apiVersions: [v1]
+      operations: [UPDATE]
+      resources: [customresourcedefinitions]
+  matchConditions:
+  - name: ours
+    expression: object.spec.group == 'ensemble.dev'
+  variables:
+  - name: used
+    expression: >-
+      params.metadata.?annotations['ensemble.dev/fields-in-use'].orValue('').split(' ')
+      .filter(word, word.startsWith(object.spec.names.kind + ':')).map(word, word.split(':')[1])
+  # The fields that the former and the new definition have
+  - name: known
+    expression: >-
+      [oldObject, object].map(crd, variables.used.filter(path,
+      [path.split('.')].all(keys,
+      [crd.spec.versions[0].schema.openAPIV3Schema.properties.spec].all(spec,
+      size(keys) == 1 ? spec.?properties[?keys[0]].hasValue() :
+      size(keys) == 2 ? spec.?properties[?keys[0]].?properties[?keys[1]].hasValue() :
+      spec.?properties[?keys[0]].?properties[?keys[1]].?properties[?keys[2]].hasValue()))))
+  - name: dropped
+    expression: variables.known[0].filter(path, !(path in variables.known[1]))
+  validations:
+  - expression: size(variables.dropped) == 0
+    messageExpression: >-
+      'Expected a definition with all fields in use, but this one would drop spec.' +
+      variables.dropped.join(', spec.') + ' from each ' + object.spec.names.kind +
+      '. Go forward again and remove these fields first. To drop them anyway, run: ' +
+      'kubectl delete validatingadmissionpolicybinding {{ $name }}'
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: {{ $name }}
+  labels: {{- include "operator.labels" . | nindent 4 }}
+spec:
+  policyName: {{ $name }}
+  paramRef:
+    name: {{ include "operator.name" . }}
+    namespace: {{ .Release.Namespace }}
+    parameterNotFoundAction: Allow
+  validationActions: [Deny]

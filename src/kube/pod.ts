@@ -1,0 +1,90 @@
+/** The fields of a pod that are read. They may be missing: a new pod has hardly any status. */
+import type { KubeObject } from "./kube-object.ts";
+
+export interface Container {
+  readonly name: string;
+  readonly image?: string;
+  readonly command?: readonly string[];
+  readonly args?: readonly string[];
+  readonly env?: readonly { readonly name: string; readonly value?: string | undefined }[];
+  readonly resources?: { readonly limits?: { readonly memory?: string } };
+  readonly ports?: readonly { readonly name?: string; readonly containerPort: number }[];
+  readonly volumeMounts?: readonly { readonly name: string; readonly mountPath: string }[];
+}
+
+export interface PodSpec {
+  readonly containers: readonly Container[];
+  readonly initContainers?: readonly Container[];
+  readonly volumes?: readonly {
+    readonly name: string;
+    readonly emptyDir?: object;
+    readonly persistentVolumeClaim?: { readonly claimName: string };
+  }[];
+  readonly nodeName?: string;
+  readonly nodeSelector?: Readonly<Record<string, string>>;
+  readonly tolerations?: readonly object[];
+  readonly topologySpreadConstraints?: readonly object[];
+}
+
+export interface Explained {
+  readonly reason?: string;
+  readonly message?: string;
+}
+
+interface ContainerState {
+  readonly running?: object;
+  readonly waiting?: Explained;
+  readonly terminated?: Explained & { readonly exitCode: number; readonly finishedAt?: string };
+}
+
+export interface PodStatus extends Explained {
+  readonly phase?: string;
+  readonly podIP?: string;
+  readonly conditions?: readonly (Explained & { readonly type: string; readonly status: string })[];
+  readonly containerStatuses?: readonly {
+    readonly name: string;
+    readonly restartCount?: number;
+    readonly state?: ContainerState;
+    readonly lastState?: ContainerState;
+  }[];
+}
+
+/** Returns the `spec` of a pod, or of a template of pods. */
+export function podSpecOf(pod: object | undefined): PodSpec {
+  return { containers: [], ...(pod as { readonly spec?: object } | undefined)?.spec };
+}
+
+/** Returns the template of a StatefulSet, a Deployment or a Job; empty for other objects. */
+export function templateOf(owner: object | undefined): {
+  readonly metadata?: { readonly annotations?: object };
+} {
+  return (owner as { readonly spec?: { readonly template?: object } })?.spec?.template ?? {};
+}
+
+/** Returns the name of a pod's node; null while it has none. */
+export function nodeNameOf(pod: KubeObject): string | null {
+  return podSpecOf(pod).nodeName ?? null;
+}
+
+export function statusOf(pod: KubeObject | undefined): PodStatus {
+  return pod?.["status"] ?? {};
+}
+
+export function conditionOf({ conditions = [] }: PodStatus, type: string) {
+  return conditions.find((condition) => condition.type === type);
+}
+
+/** Finds a container by its name, because webhooks may have added others. */
+export function containerOf({ containerStatuses = [] }: PodStatus, name: string) {
+  return containerStatuses.find((container) => container.name === name);
+}
+
+export function isPodReady(pod: KubeObject | undefined): boolean {
+  return conditionOf(statusOf(pod), "Ready")?.status === "True";
+}
+
+/** Returns the scheduler's answer if it has found no node for a pod. */
+export function unscheduledOf(pod: KubeObject | undefined): Explained | undefined {
+  const scheduled = conditionOf(statusOf(pod), "PodScheduled");
+  return scheduled?.status === "False" ? scheduled : undefined;
+}

@@ -1,0 +1,63 @@
+/**
+ * Keeps the volumes of a member that is replaced, until its new ones have all data (decision 0033).
+ * Until then the member can go back to them. That is safe only if no process with the new volumes
+ * has ever counted for a quorum, and none can any more.
+ */
+import type { EnsembleAction, EnsembleStep } from "./ensemble-action.ts";
+import type { ObservedClaim, ObservedMember } from "./ensemble-observed.ts";
+import { isCaughtUp, isVolumeLeaving, membersToBe, nameMembers } from "./ensemble-view.ts";
+import type { EnsembleView } from "./ensemble-view.ts";
+
+export function hasKeptVolumes({ claims, former }: ObservedMember): boolean {
+  return former !== undefined || claims.some(({ isKept }) => isKept === true);
+}
+
+/** Returns the step that must come before a claim is given up; null if there is none. */
+export function planKeeping(
+  { sid, former }: ObservedMember,
+  claim: ObservedClaim | undefined,
+  reason: string,
+): EnsembleStep | null {
+  if (claim?.isKept !== false || claim.state !== "bound") return null;
+  // This claim may have writes that the former volumes lack.
+  const kind = former === undefined ? "keepVolumes" : "releaseVolumes";
+  return { action: { kind, sid }, reason, progress: "Healing" };
+}
+
+/** Lets go of the kept volumes of a member that has all data on volumes that stay, or has left. */
+export function planRelease(view: EnsembleView, member: ObservedMember): EnsembleStep | null {
+  if (!hasKeptVolumes(member) || view.leader === null) return null;
+  const { sid } = member;
+  const isStaying = membersToBe(view).some((one) => one.sid === sid);
+  if (isStaying && (!isCaughtUp(view, member) || isVolumeLeaving(member))) return null;
+  const reason = `${nameMembers(view, [sid])} ${isStaying ? "has all data" : "has left"}`;
+  return { action: { kind: "releaseVolumes", sid }, reason, progress: "Healing" };
+}
+
+/** Takes a member back to its former volumes, if the new ones cannot get the data. */
+export function planRecall(view: EnsembleView, member: ObservedMember): EnsembleStep | null {
+  const { former, pod, sid } = member;
+  if (former === undefined || pod === null) return null;
+  const { progressDeadlineMs = Infinity } = view.wanted;
+  const isStuck = view.leader === null || (pod.unplacedForMs ?? -1) >= progressDeadlineMs;
+  const action = former.isRecalled || (isStuck && former.isNodeReady) ? recall(member) : null;
+  const reason = `${nameMembers(view, [sid])} needs its former volume, as the new one has no data`;
+  return action && { action, reason, progress: "Healing" };
+}
+
+function recall(member: ObservedMember): EnsembleAction | null {
+  const { sid, pod, report, former, claims } = member;
+  if (pod === null || pod.state === "terminating") return null;
+  const { uid } = pod;
+  if (pod.unplacedForMs === undefined) {
+    // A version that reports no load cannot fence itself.
+    if (report?.diskProblem !== "incomplete" || report.load === undefined) return null;
+    if (report.fenced?.includes(uid) !== true) return { kind: "fencePod", by: sid, uid };
+  }
+  if (former?.isRecalled !== true) return { kind: "recallVolumes", sid };
+  // A claim without a volume gets the recalled one.
+  const claim = claims.find(({ isKept, state }) => isKept !== true && state === "bound");
+  if (claim !== undefined) return { kind: "deleteClaim", sid, name: claim.name, uid: claim.uid };
+  const isInTheWay = isVolumeLeaving(member) || pod.lacksClaim === true;
+  return isInTheWay ? { kind: "deletePod", sid, uid, reason: "VolumeGone" } : null;
+}

@@ -1,0 +1,79 @@
+/**
+ * Finds out where a voter may go. Only the scheduler knows whether a node has room, so a probe asks
+ * it: a pod with the member's image, resources and placement, which ends at once.
+ */
+import { isMajority } from "../../base/index.ts";
+import type { EnsembleAction } from "./ensemble-action.ts";
+import type { ObservedMember } from "./ensemble-observed.ts";
+import { memberOf, type EnsembleView } from "./ensemble-view.ts";
+
+export type Probing = Extract<EnsembleAction, { readonly kind: "placeProbe" }>;
+
+/** A node or a zone without which no quorum is left. */
+export interface Crowd {
+  readonly kind: "node" | "zone";
+  readonly place: string;
+  readonly members: readonly ObservedMember[];
+}
+
+/** With fewer voters, each is needed wherever it runs. */
+export const VOTERS_MIN = 3;
+
+/** Returns a node, or else a zone, that the quorum of these voters depends on; null if none. */
+export function findCrowd(
+  { wanted }: EnsembleView,
+  voters: readonly ObservedMember[],
+): Crowd | null {
+  const kinds = wanted.ignoresZones === true ? (["node"] as const) : (["node", "zone"] as const);
+  const [crowd = null] = kinds.flatMap((kind) => findCrowds(voters, kind, voters.length));
+  return voters.length < VOTERS_MIN ? null : crowd;
+}
+
+/** Returns the places of these members without which fewer than a majority of `all` are left. */
+function findCrowds(
+  members: readonly ObservedMember[],
+  kind: Crowd["kind"],
+  all: number,
+  added = 0,
+): Crowd[] {
+  const placeOf = ({ node }: ObservedMember) => (kind === "node" ? node?.name : node?.zone) ?? null;
+  return [...Map.groupBy(members, placeOf)].flatMap(([place, there]) =>
+    place === null || isMajority(all - there.length - added, all)
+      ? []
+      : { kind, place, members: there },
+  );
+}
+
+export function votersOf({ observed }: EnsembleView): ObservedMember[] {
+  return (observed.committed?.voters ?? []).map((sid) => memberOf(observed, sid));
+}
+
+/**
+ * Returns the probe for a member that leaves its node.
+ *
+ * @param left - the crowd that the move is to end; null if the node is lost.
+ */
+export function probingFor(
+  view: EnsembleView,
+  member: ObservedMember,
+  left: Crowd | null,
+): Probing {
+  const { sid, node } = member;
+  const { allowsCrowding = false, ignoresZones = false } = view.wanted;
+  const voters = votersOf(view);
+  const others = voters.filter((one) => one.sid !== sid);
+  const isFree = others.length === voters.length || (allowsCrowding && left === null);
+  const placesOf = (kind: Crowd["kind"], added: number): string[] =>
+    isFree ? [] : findCrowds(others, kind, voters.length, added).map(({ place }) => place);
+  // These zones make nothing worse. A cluster may have no others.
+  const harmless = left?.kind === "zone" ? [] : [node?.zone, ...placesOf("zone", 0)];
+  const zones = ignoresZones ? [] : placesOf("zone", 1).filter((one) => !harmless.includes(one));
+  const nodes = [...new Set([...(node ? [node.name] : []), ...placesOf("node", 1)])];
+  // Another member may have taken the room since an earlier answer.
+  const taken = view.observed.members.map((one) => one.node?.name);
+  return { kind: "placeProbe", sid, question: JSON.stringify([nodes, zones, taken]), nodes, zones };
+}
+
+export function hasRoom({ probe }: ObservedMember, { question }: Probing): boolean {
+  return probe?.question === question && probe.hasRun;
+}

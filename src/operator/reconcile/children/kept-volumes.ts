@@ -1,0 +1,119 @@
+/**
+ * Lets the volumes of one ensemble outlive their claims (decision 0033). A kept volume has the
+ * reclaim policy Retain, a label by which it is found, and an annotation with what it had before.
+ */
+import { KubeError, VOLUME, type KubeClient, type KubeObject } from "../../../kube/index.ts";
+import type { Ensemble } from "../../api/index.ts";
+import { homeOf } from "../../desired/member-names.ts";
+import { hashOf } from "../../objects/applied-children.ts";
+import { annotationsOf } from "../../objects/cluster-reader.ts";
+import { FIELD_MANAGER } from "../../objects/resources.ts";
+
+const KEPT_FOR = "ensemble.dev/kept-for";
+const KEPT = "ensemble.dev/kept";
+
+const APPLY = { fieldManager: FIELD_MANAGER, force: true };
+
+/** The content of the annotation. */
+interface Note {
+  readonly sid: number;
+  readonly node: string;
+  readonly claimUid: string;
+  readonly policy: string;
+}
+
+export interface KeptVolume extends Note {
+  readonly object: KubeObject;
+  /** Whether it waits for the next claim of its former claim's name. */
+  readonly isRecalled: boolean;
+}
+
+interface VolumeSpec {
+  readonly persistentVolumeReclaimPolicy: string;
+  readonly claimRef?: { readonly uid?: string };
+}
+
+export class KeptVolumes {
+  /** Undefined if there may be any. */
+  #known: readonly [] | null | undefined;
+
+  /**
+   * Returns null if the operator has no right to volumes. A list of all volumes is expensive, so
+   * an empty one is read again only after a change, or if `isUrgent`.
+   */
+  async read(client: KubeClient, ensemble: Ensemble, isUrgent: boolean) {
+    if (this.#known !== undefined && !isUrgent) return this.#known;
+    try {
+      const labelSelector = `${KEPT_FOR}=${labelOf(ensemble)}`;
+      const { objects } = await client.list(VOLUME, { labelSelector });
+      this.#known = objects.length === 0 ? [] : undefined;
+      return objects.map((object): KeptVolume => {
+        const note = JSON.parse(annotationsOf(object)[KEPT] ?? "{}") as Note;
+        return { ...note, object, isRecalled: specOf(object).claimRef?.uid === undefined };
+      });
+    } catch (error) {
+      if (!(error instanceof KubeError) || error.code !== "FORBIDDEN") throw error;
+      this.#known = null;
+      return null;
+    }
+  }
+
+  async keep(
+    client: KubeClient,
+    ensemble: Ensemble,
+    claim: KubeObject,
+    place: Pick<Note, "sid" | "node">,
+  ): Promise<void> {
+    this.#known = undefined;
+    const volume = await client.get(VOLUME, { name: volumeNameOf(claim) });
+    const policy = specOf(volume).persistentVolumeReclaimPolicy;
+    const note: Note = { ...place, claimUid: claim.metadata.uid, policy };
+    const marks = {
+      labels: { [KEPT_FOR]: labelOf(ensemble) },
+      annotations: { [KEPT]: JSON.stringify(note) },
+    };
+    await setPolicy(client, volume, "Retain", marks);
+  }
+}
+
+/** Kubernetes binds a volume to a claim that it names without a uid. */
+export async function recallVolume(client: KubeClient, { object }: KeptVolume): Promise<void> {
+  const uid = { path: "/spec/claimRef/uid", value: specOf(object).claimRef?.uid };
+  if (uid.value === undefined) return;
+  await client.patch(VOLUME, object.metadata, [
+    { op: "test", ...uid },
+    { op: "remove", path: uid.path },
+  ]);
+}
+
+export async function releaseVolume(client: KubeClient, volume: KeptVolume): Promise<void> {
+  const { object, isRecalled, claimUid, policy } = volume;
+  const { resourceVersion } = object.metadata;
+  // Kubernetes reclaims only a volume whose claim is gone.
+  const unreserve = [
+    { op: "test", path: "/metadata/resourceVersion", value: resourceVersion },
+    { op: "add", path: "/spec/claimRef/uid", value: claimUid },
+  ] as const;
+  const now = isRecalled ? await client.patch(VOLUME, object.metadata, unreserve) : object;
+  await setPolicy(client, now, policy, {});
+}
+
+export function volumeNameOf(claim: KubeObject): string {
+  return (claim["spec"] as { readonly volumeName?: string } | undefined)?.volumeName ?? "";
+}
+
+function setPolicy(client: KubeClient, volume: KubeObject, policy: string, marks: object) {
+  const { name, uid, resourceVersion } = volume.metadata;
+  const metadata = { name, uid, resourceVersion, ...marks };
+  const spec = { persistentVolumeReclaimPolicy: policy };
+  return client.apply(VOLUME, { apiVersion: "v1", kind: VOLUME.kind, metadata, spec }, APPLY);
+}
+
+function specOf(volume: KubeObject): VolumeSpec {
+  return volume["spec"] as VolumeSpec;
+}
+
+/** The value of a label must begin and end with a letter or a digit. */
+function labelOf({ metadata }: Ensemble): string {
+  return `${metadata.name}.${hashOf(homeOf(metadata))}0`;
+}

@@ -1,0 +1,76 @@
+/** Places and reads the pods that find room for members. They are rare, so they are not watched. */
+import { JOB, POD, containerOf, statusOf, unscheduledOf } from "../../../kube/index.ts";
+import type { KubeClient, KubeObject, Manifest } from "../../../kube/index.ts";
+import { podName } from "../../desired/member-names.ts";
+import { MEMBER_CONTAINER } from "../../desired/pod-template.ts";
+import { QUESTION, buildProbeJob, probeName } from "../../desired/probe-job.ts";
+import { deleteChild, isOurs, isOwnedBy, putChild } from "../../objects/child-writer.ts";
+import type { WriterTools } from "../../objects/child-writer.ts";
+import { FreshReader, annotationsOf } from "../../objects/cluster-reader.ts";
+import { readEvents } from "../../objects/pod-failures.ts";
+import type { ObservedProbe } from "../../plan/ensemble-observed.ts";
+import { componentOf } from "../../plan/ensemble-view.ts";
+import type { Probing } from "../../plan/room.ts";
+import { imageOf } from "./desired-children.ts";
+import type { Subject } from "./live-children.ts";
+
+/** Returns undefined if a member has no probe. */
+export async function readProbe(
+  client: KubeClient,
+  subject: Subject,
+  sid: number,
+): Promise<ObservedProbe | undefined> {
+  const job = await findJob(client, subject, sid);
+  if (job === undefined) return undefined;
+  const { namespace = "", name, uid } = job.metadata;
+  const pods = await new FreshReader(client).list(POD, { namespace, name });
+  const pod = pods.find((one) => isOwnedBy(one, uid));
+  const { terminated, waiting } = containerOf(statusOf(pod), MEMBER_CONTAINER)?.state ?? {};
+  const fields = `reason=FailedCreate,involvedObject.uid=${uid}`;
+  const refusal = pod ? undefined : (await readEvents(client, namespace, fields))[0];
+  const asked = annotationsOf(job)[QUESTION] ?? "";
+  const prefix = generationOf(subject);
+  return {
+    question: asked.startsWith(prefix) ? asked.slice(prefix.length) : "",
+    hasRun: terminated?.exitCode === 0,
+    problem: (unscheduledOf(pod) ?? waiting ?? refusal)?.message ?? null,
+  };
+}
+
+/** Creates a probe in place of an earlier one. */
+export async function placeProbe(subject: Subject, probing: Probing, tools: WriterTools) {
+  const { ensemble, object, defaultImage } = subject;
+  const { sid, question } = probing;
+  await deleteProbe(subject, sid, tools);
+  const job: object = buildProbeJob(
+    { ensemble, uid: object.metadata.uid },
+    {
+      ...probing,
+      question: generationOf(subject) + question,
+      pod: podName(ensemble, sid),
+      component: componentOf(sid) === "members" ? "member" : "observer",
+      image: imageOf(ensemble, defaultImage),
+    },
+  );
+  await putChild(job as Manifest, undefined, tools);
+}
+
+export async function deleteProbe(subject: Subject, sid: number, tools: WriterTools) {
+  const job = await findJob(tools.client, subject, sid);
+  if (job !== undefined) await deleteChild(job, tools);
+}
+
+async function findJob(
+  client: KubeClient,
+  { ensemble, object }: Subject,
+  sid: number,
+): Promise<KubeObject | undefined> {
+  const { namespace } = ensemble.metadata;
+  const fieldSelector = `metadata.name=${probeName(podName(ensemble, sid))}`;
+  const { objects } = await client.list(JOB, { namespace, fieldSelector });
+  return objects.find((job) => isOurs(job, { ensemble, uid: object.metadata.uid }));
+}
+
+function generationOf({ object }: Subject): string {
+  return `${String(object.metadata["generation"])} `;
+}
