@@ -50,6 +50,7 @@ slice compat-security "${vitest[@]}" \
 slice compat-backups "${vitest[@]}" test/compat/{backup*,mirror,past-server,restore*,subtree}.test.ts
 slice compat-tools "${vitest[@]}" test/compat/{admin-server,console-*,doctor,figures,four-letter-words}.test.ts \
   test/compat/{inspect,java-cli,rebalance,shell,status,telegraf}.test.ts
+slice gitops "${vitest[@]}" test/compat/gitops.test.ts
 slice alerts "${vitest[@]}" test/compat/alerts/*.test.ts
 slice zookeeper "${vitest[@]}" test/compat/zookeeper-tests.test.ts
 slice zookeeper-security "${vitest[@]}" test/compat/security/*.test.ts
@@ -83,15 +84,19 @@ slice fresh-contention ENSEMBLE_SEED=SEED "${vitest[@]}" test/compat/contention.
 
 # Kubernetes
 slice kubernetes-api ENSEMBLE_CLUSTER=api CLUSTER_HOME="$ENSEMBLE_CACHE/cluster-api" \
-  "${vitest[@]}" test/cluster/{charts*,children,crd}.test.ts
-for minor in 1.30 1.34; do
+  "${vitest[@]}" test/cluster/{charts*,children,crd,operator-api}.test.ts
+for minor in 1.30 1.34 1.37; do
   slice "kubernetes-$minor" CLUSTER_KUBERNETES=$minor CLUSTER_HOME="$ENSEMBLE_CACHE/cluster-$minor" \
     npm run test:cluster-api
 done
 slice pods-install "${vitest[@]}" test/cluster/{helm,upgrade}.test.ts
+slice pods-upgrade ENSEMBLE_UPGRADE_FROM=0.2.0 "${vitest[@]}" test/cluster/upgrade.test.ts
 slice pods-tools "${vitest[@]}" test/cluster/{console,plugin,tutorial}.test.ts
 slice pods-members "${vitest[@]}" test/cluster/{members,memory,volumes}.test.ts
 slice pods-lost-nodes "${vitest[@]}" test/cluster/lost-nodes.test.ts
+slice pods-healing "${vitest[@]}" test/cluster/{healing,moving-volumes}.test.ts
+slice pods-platform "${vitest[@]}" test/cluster/{many,policies}.test.ts
+slice pods-ipv6 CLUSTER_IPV6=yes CLUSTER_DOMAIN=corp.example "${vitest[@]}" test/cluster/other-network.test.ts
 slice pods-restores "${vitest[@]}" test/cluster/{restores,stores}.test.ts
 slice pods-copies "${vitest[@]}" test/cluster/copies.test.ts
 slice pods-security "${vitest[@]}" test/cluster/{cert-manager,secrets,tls}.test.ts

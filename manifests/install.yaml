@@ -3076,7 +3076,7 @@ rules:
 - apiGroups: [apps]
   resources: [deployments]
   verbs: [list, watch, create, patch, delete]
-# "delete" is for a Job whose node is lost: it begins again.
+# "delete" is for a Job whose node is lost: it begins again. Jobs also find room for members.
 - apiGroups: [batch]
   resources: [jobs]
   verbs: [list, watch, create, delete]
@@ -3104,6 +3104,10 @@ rules:
 - apiGroups: [""]
   resources: [nodes]
   verbs: [get]
+# Keep the volume of a member that is replaced, until the new one has all data.
+- apiGroups: [""]
+  resources: [persistentvolumes]
+  verbs: [get, list, patch]
 ---
 # For people: who may look at a namespace, or change what is in it, may do so with its Ensembles.
 apiVersion: rbac.authorization.k8s.io/v1
@@ -3401,6 +3405,51 @@ spec:
     message: Expected the operator to be uninstalled first, as every Ensemble goes with its definition
 ---
 apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: fields.ensemble-operator.ensemble-system.ensemble.dev
+  labels:
+    app.kubernetes.io/name: ensemble-operator
+    app.kubernetes.io/instance: ensemble-operator
+    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/managed-by: kubectl
+spec:
+  failurePolicy: Ignore
+  paramKind: { apiVersion: coordination.k8s.io/v1, kind: Lease }
+  matchConstraints:
+    resourceRules:
+    - apiGroups: [apiextensions.k8s.io]
+      apiVersions: [v1]
+      operations: [UPDATE]
+      resources: [customresourcedefinitions]
+  matchConditions:
+  - name: ours
+    expression: object.spec.group == 'ensemble.dev'
+  variables:
+  - name: used
+    expression: >-
+      params.metadata.?annotations['ensemble.dev/fields-in-use'].orValue('').split(' ')
+      .filter(word, word.startsWith(object.spec.names.kind + ':')).map(word, word.split(':')[1])
+  # The fields that the former and the new definition have
+  - name: known
+    expression: >-
+      [oldObject, object].map(crd, variables.used.filter(path,
+      [path.split('.')].all(keys,
+      [crd.spec.versions[0].schema.openAPIV3Schema.properties.spec].all(spec,
+      size(keys) == 1 ? spec.?properties[?keys[0]].hasValue() :
+      size(keys) == 2 ? spec.?properties[?keys[0]].?properties[?keys[1]].hasValue() :
+      spec.?properties[?keys[0]].?properties[?keys[1]].?properties[?keys[2]].hasValue()))))
+  - name: dropped
+    expression: variables.known[0].filter(path, !(path in variables.known[1]))
+  validations:
+  - expression: size(variables.dropped) == 0
+    messageExpression: >-
+      'Expected a definition with all fields in use, but this one would drop spec.' +
+      variables.dropped.join(', spec.') + ' from each ' + object.spec.names.kind +
+      '. Go forward again and remove these fields first. To drop them anyway, run: ' +
+      'kubectl delete validatingadmissionpolicybinding fields.ensemble-operator.ensemble-system.ensemble.dev'
+---
+apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:
   name: ensemble-operator.ensemble-system.ensemble.dev
@@ -3438,4 +3487,21 @@ metadata:
     app.kubernetes.io/managed-by: kubectl
 spec:
   policyName: definition.ensemble-operator.ensemble-system.ensemble.dev
+  validationActions: [Deny]
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: fields.ensemble-operator.ensemble-system.ensemble.dev
+  labels:
+    app.kubernetes.io/name: ensemble-operator
+    app.kubernetes.io/instance: ensemble-operator
+    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/managed-by: kubectl
+spec:
+  policyName: fields.ensemble-operator.ensemble-system.ensemble.dev
+  paramRef:
+    name: ensemble-operator
+    namespace: ensemble-system
+    parameterNotFoundAction: Allow
   validationActions: [Deny]

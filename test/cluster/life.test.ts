@@ -6,7 +6,7 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { eventually } from "./support/eventually.ts";
 import { allowedBy, callsOf, isForAliases, isForBackups } from "./support/audit.ts";
-import { withoutDns } from "./support/cluster-dns.ts";
+import { withoutDns } from "./support/cluster-programs.ts";
 import {
   EnsembleOnCluster,
   OPERATOR,
@@ -29,6 +29,9 @@ const PATIENCE_MS = 120_000;
 
 /** Calls that the operator is allowed to make, but has no reason to make in this test. */
 const RARE: ReadonlySet<string> = new Set([
+  // Needed only to replace or move a member.
+  "get /persistentvolumes",
+  "patch /persistentvolumes",
   // Needed only with the admission plugin OwnerReferencesPermissionEnforcement, which checks who
   // may block the deletion of an owner.
   "update ensemble.dev/ensembles/finalizers",

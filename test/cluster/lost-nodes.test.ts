@@ -13,6 +13,7 @@ import {
   ensemble,
   podNamed,
   useEnsemble,
+  volumes,
 } from "./support/on-three-nodes.ts";
 import { UnderLoad } from "./support/under-load.ts";
 import { HAS_PODS } from "./support/which-cluster.ts";
@@ -21,16 +22,19 @@ const backups = new BackupObjects(NAMESPACE);
 
 const plugin = (line: string) => run("kubectl", ["ensemble", "-n", NAMESPACE, ...line.split(" ")]);
 
+const CROWDING = { replaceAfterSeconds: 10, allowMajorityInOnePlace: true };
+
 /**
  * Gives the leader's node a trouble under load, until its member serves on another node. Then it
- * runs `meanwhile` with the old pod, repairs the node, and moves a member back to it.
+ * runs `meanwhile` with the old pod, repairs the node, and waits until a member has moved back to it.
  */
 async function replaceLeader(
   root: string,
   trouble: (node: string) => Promise<void>,
   meanwhile: (old: PodSeen) => Promise<void>,
+  isByHand = false,
 ): Promise<void> {
-  await ensemble.want({ ...SPEC, placement: { replaceAfterSeconds: 10 } });
+  await ensemble.want({ ...SPEC, placement: CROWDING });
   await ensemble.whenReady(PATIENCE_MS);
   const load = await UnderLoad.start(ensemble.connectString, { root });
   const old = (await podNamed(await ensemble.leader()))!;
@@ -43,22 +47,28 @@ async function replaceLeader(
   });
   expect((await podNamed(name))?.spec.nodeName).not.toBe(node);
   await meanwhile(old);
+  if (isByHand) await ensemble.want({ ...SPEC, placement: { replaceLostMembers: false } });
   await load.during(`${root}: the node is back`, () => repairNode(node));
+  await load.during(`${root}: a member is moved`, async () => {
+    if (isByHand) await followAdvice(node);
+    await ensemble.whenReason("FaultTolerant", "SpreadOverZones", PATIENCE_MS);
+    await ensemble.whenReady(PATIENCE_MS);
+  });
+  const three = Array<unknown>(3).fill(expect.stringMatching(/=Delete$/u));
+  await expect.poll(volumes, { timeout: PATIENCE_MS, interval: 2000 }).toEqual(three);
+  console.log(load.format());
+  expect(await load.finish()).toEqual([]);
+}
+
+async function followAdvice(node: string): Promise<void> {
   const { stdout } = await plugin("status");
   console.log(stdout);
   expect(stdout).toMatch(/^WELL .* The loss of node node-\d stops the service/u);
   const advice = /kubectl ensemble (move .*)/u.exec(stdout)?.[1] ?? "";
-  await load.during(`${root}: a member is moved`, async () => {
-    const moved = await plugin(`${advice} --timeout 3m`);
-    console.log(moved.stderr);
-    expect(moved).toMatchObject({
-      code: 0,
-      stdout: expect.stringContaining(`serves on ${node}`) as string,
-    });
-    await ensemble.whenReason("FaultTolerant", "SpreadOverZones", PATIENCE_MS);
-  });
-  console.log(load.format());
-  expect(await load.finish()).toEqual([]);
+  const moved = await plugin(`${advice} --timeout 3m`);
+  console.log(moved.stderr);
+  const said = expect.stringContaining(`serves on ${node}`) as string;
+  expect(moved).toMatchObject({ code: 0, stdout: said });
 }
 
 /** Creates a store on a folder that all nodes share, as with ReadWriteMany. */
@@ -90,10 +100,11 @@ describe.skipIf(!HAS_PODS)("When a node is lost", () => {
 
   test("a replaced member that still runs and is reached stays out", async () => {
     await ensemble.admitTests();
-    await replaceLeader("/muted", muteNode, async ({ status }) => {
+    const isKeptOut = async ({ status }: PodSeen): Promise<void> => {
       const answer = await fetch(`http://${status.podIP}:8080/readyz`);
       expect(await answer.text()).toContain("fenced");
-    });
+    };
+    await replaceLeader("/muted", muteNode, isKeptOut, true);
   });
 
   test("a member whose Node was deleted gets a volume elsewhere", async () => {

@@ -36,6 +36,7 @@ const VERSIONS = [VERSION, NEXT_VERSION];
 /** The chance that the operator is killed during an event, and the latest time for it. */
 const KILL_CHANCE = 0.4;
 const KILL_MS_MAX = 15_000;
+const HEALING_MS_MAX = 40_000;
 
 const random = seededRandom(SEED);
 const ensemble = new EnsembleOnCluster(NAMESPACE, "soak");
@@ -48,6 +49,7 @@ let spec = {
   storage: { size: "100Mi" },
   resources: { requests: { cpu: "10m", memory: "64Mi" } },
   podTemplate: { terminationGracePeriodSeconds: 10 },
+  placement: { replaceAfterSeconds: 10, allowMajorityInOnePlace: true },
 };
 let load: UnderLoad;
 /** The newest backup, and the nodes that it must bring back. */
@@ -94,6 +96,8 @@ async function troubleNode(trouble: (node: string) => Promise<void>): Promise<vo
   const node = pick(NODES.filter(fits));
   await trouble(node);
   if (trouble !== drainNode) await whenNodeIsReady(node, "Unknown");
+  // The node returns before, during or after the replacement of its members.
+  if (trouble !== drainNode) await sleep(random.next() * HEALING_MS_MAX);
   await load.progress();
   await repairNode(node);
   await ensemble.whenReady(PATIENCE_MS);
@@ -164,5 +168,8 @@ test(`no session and no acknowledged write is lost, with seed ${SEED}`, { timeou
     await ensemble.whenReady(PATIENCE_MS);
   }
   console.log(load.format());
+  for (const reason of ["PodAbandoned", "Fenced", "MemberMoving"]) {
+    console.log(`${reason}: ${(await ensemble.events(reason)).length}`);
+  }
   expect(await load.finish()).toEqual([]);
 });

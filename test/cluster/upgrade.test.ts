@@ -17,8 +17,8 @@ import { apply, kubectl, must } from "./support/kubectl.ts";
 import { UnderLoad } from "./support/under-load.ts";
 import { VERSION } from "./support/versions.ts";
 
-const COMMIT = "daf11d0";
-const [OLD, NEW] = ["0.1.0", VERSION];
+const [OLD, NEW] = [process.env["ENSEMBLE_UPGRADE_FROM"] ?? "0.1.0", VERSION];
+const COMMIT = { "0.1.0": "daf11d0", "0.2.0": "6ecf53d9" }[OLD]!;
 const NAMESPACE = "upgraded";
 const PATIENCE_MS = 240_000;
 /** Longer than the operator's pause between two looks at an ensemble that is as wanted. */
@@ -122,4 +122,21 @@ test("a new ensemble begins with the old backup", async () => {
   const client = await connect(restored.connectString, { transport: clusterTransport });
   const { children } = await client.getChildren("/").finally(() => client.close());
   expect(children.toSorted()).toEqual(["before", "zookeeper"]);
+});
+
+test("a rollback is refused while it would drop a field, and works without it", async () => {
+  const rollBack = `rollback ensemble-operator 1 -n ${OPERATOR_NAMESPACE} --wait`.split(" ");
+  const lease = `get lease ensemble-operator -n ${OPERATOR_NAMESPACE} -o yaml`;
+  const isInUse = async () => (await kubectl(lease)).includes("Ensemble:commonMetadata");
+  await kubectl(`delete ensemble restored -n ${NAMESPACE}`);
+  await three.want({ ...SMALL, version: NEW, commonMetadata: { labels: { team: "shop" } } });
+  await eventually("the field is in use", isInUse, PATIENCE_MS);
+  await three.whenReady(PATIENCE_MS);
+  await expect(must("helm", rollBack)).rejects.toThrow("would drop spec.commonMetadata");
+  expect(await kubectl(`get ensemble three -n ${NAMESPACE} -o yaml`)).toContain("team: shop");
+  await helmUpgrade(".");
+  await three.want({ ...SMALL, version: NEW });
+  await eventually("the field is not in use", async () => !(await isInUse()), PATIENCE_MS);
+  await must("helm", rollBack);
+  await write("/rolled-back");
 });

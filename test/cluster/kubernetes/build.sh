@@ -4,7 +4,7 @@
 #   build.sh                        everything (as root)
 #   build.sh --control-plane-only   what up.sh needs for that (as any user)
 # CLUSTER_HOME  where the results go (~/.cache/ensemble/cluster)
-# CLUSTER_KUBERNETES  another minor version, such as 1.30, which has to be downloaded
+# CLUSTER_KUBERNETES  another minor version, such as 1.30; without nodes, also one to compile
 set -euo pipefail
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
@@ -42,9 +42,9 @@ cd "$here/go"
 kubernetes=$(sed -n 's/^\tk8s.io\/kubernetes v//p' go.mod)
 minor=${CLUSTER_KUBERNETES:-${kubernetes%.*}}
 
-# download: the programs of Kubernetes, etcd and Helm as conda-forge has compiled them
+# download [PACKAGE]: the programs of Kubernetes, etcd and Helm as conda-forge has compiled them
 download() {
-  local packages=("kubernetes-server=$minor" "kubernetes-client=${kubernetes%.*}" etcd kubernetes-helm=3)
+  local packages=("$@" "kubernetes-client=${kubernetes%.*}" etcd kubernetes-helm=3)
   [[ ! $node ]] || packages+=("kubernetes-node=$minor")
   command -v micromamba >/dev/null && micromamba create --quiet --yes --channel conda-forge \
     --prefix "$CLUSTER_HOME/downloaded" "${packages[@]}" >&2
@@ -62,15 +62,36 @@ compile() {
   GOGC=400 CGO_ENABLED=0 go build -trimpath -o "$bin/" -ldflags "$flags" "$@"
 }
 
+# compile_other: the control plane of the newest release of $minor, in a module of its own
+compile_other() (
+  mkdir -p "$CLUSTER_HOME/module"
+  cd "$CLUSTER_HOME/module"
+  echo 'module other' >go.mod
+  local release parts package flags="-s -w"
+  release=$(go list -m -f '{{.Version}}' "k8s.io/kubernetes@v$minor")
+  parts=$(go list -m -f '{{.GoMod}}' "k8s.io/kubernetes@$release")
+  sed -n "s|^\t\(k8s.io/[^ ]*\) => ./staging.*|replace \1 => \1 v0.${release#v1.}|p" "$parts" >>go.mod
+  echo "require k8s.io/kubernetes $release" >>go.mod
+  for package in k8s.io/component-base/version k8s.io/client-go/pkg/version; do
+    flags+=" -X $package.gitVersion=$release -X $package.gitMajor=1 -X $package.gitMinor=${minor#1.}"
+  done
+  rm -f "$bin"/kube-{apiserver,controller-manager}
+  GOGC=400 CGO_ENABLED=0 go build -mod=mod -trimpath -gcflags='all=-N -l -dwarf=false' -ldflags "$flags" \
+    -o "$bin/" k8s.io/kubernetes/cmd/kube-{apiserver,controller-manager}
+)
+
 version="$(find . ../build.sh -type f | sort | xargs cat | sha256sum) $minor ${node:+with a node}"
 if ! made programs "$version"; then
   mkdir -p "$bin"
   programs=(etcd kube-apiserver kube-controller-manager kubectl)
   [[ ! $node ]] || programs+=(kube-scheduler kubelet kube-proxy)
-  if download; then
+  if download "kubernetes-server=$minor"; then
     for name in "${programs[@]}" helm; do ln -sf "../downloaded/bin/$name" "$bin/$name"; done
     # These programs have little to do, and compile much faster without optimisation.
-    [[ ! $node ]] || compile -gcflags='all=-N -l -dwarf=false' ./cmd/{coredns,local-provisioner,network-policies,pause}
+    [[ ! $node ]] || compile -gcflags='all=-N -l -dwarf=false' ./cmd/{coredns,local-provisioner,moving-volumes,network-policies,pause}
+  elif [[ -n ${CLUSTER_KUBERNETES-} && ! $node ]] && download; then
+    for name in etcd kubectl helm; do ln -sf "../downloaded/bin/$name" "$bin/$name"; done
+    compile_other
   elif [[ -n ${CLUSTER_KUBERNETES-} ]]; then
     die "Kubernetes $minor cannot be downloaded here"
   else

@@ -23,6 +23,12 @@ control_ip=198.18.0.2
 pod_cidr=198.18.128.0/17
 service_cidr=198.19.0.0/16
 service_ip=198.19.0.1 # the API server's
+link_bits=30 any_cidr=0.0.0.0/0
+if [[ -n ${CLUSTER_IPV6-} ]]; then
+  cluster_cidr=fd18::/16 host_ip=fd18::1 control_ip=fd18::2 pod_cidr=fd18:1::/32
+  service_cidr=fd18:2::/112 service_ip=fd18:2::1 link_bits=126 any_cidr=::/0
+fi
+domain=${CLUSTER_DOMAIN:-cluster.local}
 
 die() { echo "$*" >&2; exit 1; }
 
@@ -86,6 +92,7 @@ on_node() {
   local node=$1 number=${1#node-} control_netns=$netns
   local netns=$netns-$1 home=$run/$1 cgroup=test-cluster-$1
   local gateway=198.18.$number.1 node_ip=198.18.$number.2 node_pods=198.18.$((128 + number)).0/24
+  [[ -z ${CLUSTER_IPV6-} ]] || gateway=fd18:0:$number::1 node_ip=fd18:0:$number::2 node_pods=fd18:1:$number::/64
   shift
   "$@"
 }

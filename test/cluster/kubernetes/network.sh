@@ -9,9 +9,9 @@ network_create() {
   modprobe --all --quiet br_netfilter overlay || true
   ip netns add "$netns"
   ip link add "$link" type veth peer name eth0 netns "$netns"
-  ip addr add "$host_ip/30" dev "$link"
+  ip addr add "$host_ip/$link_bits" dev "$link" ${CLUSTER_IPV6:+nodad}
   ip link set "$link" up
-  ip -n "$netns" addr add "$control_ip/30" dev eth0
+  ip -n "$netns" addr add "$control_ip/$link_bits" dev eth0 ${CLUSTER_IPV6:+nodad}
   ip -n "$netns" link set eth0 up
   ip -n "$netns" link set lo up
   # A route that leads nowhere. kube-proxy redirects packets to services, but
@@ -19,22 +19,23 @@ network_create() {
   ip -n "$netns" route add "$service_cidr" dev eth0
   # Lets programs on this machine reach pods and services
   ip route add "$cluster_cidr" via "$control_ip"
-  in_net sysctl -qw net.ipv4.ip_forward=1
+  in_net sysctl -qw net.ipv4.ip_forward=1 ${CLUSTER_IPV6:+net.ipv6.conf.all.forwarding=1}
   each_node network_add_node
 }
 
 network_add_node() {
   ip netns add "$netns"
   ip -n "$control_netns" link add "$node" type veth peer name eth0 netns "$netns"
-  ip -n "$control_netns" addr add "$gateway/30" dev "$node"
+  ip -n "$control_netns" addr add "$gateway/$link_bits" dev "$node" ${CLUSTER_IPV6:+nodad}
   ip -n "$control_netns" link set "$node" up
-  ip -n "$netns" addr add "$node_ip/30" dev eth0
+  ip -n "$netns" addr add "$node_ip/$link_bits" dev eth0 ${CLUSTER_IPV6:+nodad}
   ip -n "$netns" link set eth0 up
   ip -n "$netns" link set lo up
   ip -n "$netns" route add "$cluster_cidr" via "$gateway"
   ip -n "$control_netns" route add "$node_pods" via "$node_ip"
   # Also filters packets between two pods of the node. Policies and services need that.
   in_net sysctl -qw net.ipv4.ip_forward=1 net.bridge.bridge-nf-call-iptables=1
+  [[ -z ${CLUSTER_IPV6-} ]] || in_net sysctl -qw net.ipv6.conf.all.forwarding=1 net.bridge.bridge-nf-call-ip6tables=1
 }
 
 # Drops all packets from and to a node in silence, as a broken switch does

@@ -27,7 +27,7 @@ node_prepare() {
     "type": "bridge", "bridge": "pods", "isGateway": true, "hairpinMode": true,
     "ipam": {
       "type": "host-local", "dataDir": "$home/cni",
-      "ranges": [[{"subnet": "$node_pods"}]], "routes": [{"dst": "0.0.0.0/0"}]
+      "ranges": [[{"subnet": "$node_pods"}]], "routes": [{"dst": "$any_cidr"}]
     }
   }]
 }
@@ -53,7 +53,7 @@ END
   cat >"$home/kubelet.yaml" <<END
 apiVersion: kubelet.config.k8s.io/v1beta1
 kind: KubeletConfiguration
-address: $node_ip
+address: "$node_ip"
 authentication: {x509: {clientCAFile: $run/pki/ca.crt}}
 tlsCertFile: $run/pki/$node-server.crt
 tlsPrivateKeyFile: $run/pki/$node-server.key
@@ -63,8 +63,8 @@ cgroupRoot: /$cgroup
 failSwapOn: false
 makeIPTablesUtilChains: false
 nodeLeaseDurationSeconds: 12
-clusterDomain: cluster.local
-clusterDNS: [$control_ip]
+clusterDomain: $domain
+clusterDNS: ["$control_ip"]
 resolvConf: $run/etc/resolv.conf
 podLogsDir: $run/pod-logs/$node
 volumePluginDir: $run/volume-plugins

@@ -9,9 +9,9 @@ apiVersion: kubeproxy.config.k8s.io/v1alpha1
 kind: KubeProxyConfiguration
 mode: nftables
 hostnameOverride: $2
-bindAddress: $3
+bindAddress: "$3"
 healthzBindAddress: 127.0.0.1
-clusterCIDR: $pod_cidr
+clusterCIDR: "$pod_cidr"
 clientConnection: {kubeconfig: $run/etc/kube-proxy.kubeconfig}
 conntrack: {maxPerCore: 0}
 END
@@ -30,7 +30,7 @@ services_start() {
 
   echo "nameserver $control_ip" >"$run/etc/resolv.conf"
   cat >"$run/etc/Corefile" <<END
-cluster.local in-addr.arpa {
+$domain in-addr.arpa {
   bind $control_ip
   errors
   kubernetes {

@@ -6,6 +6,8 @@
 #                                loopback: no pod ever runs (as any user)
 # CLUSTER_HOME  folder with the results of build.sh (~/.cache/ensemble/cluster)
 # CLUSTER_PORT  the API server's port (6443); the next three ports are used, too
+# CLUSTER_DOMAIN  the DNS domain (cluster.local)
+# CLUSTER_IPV6  if set, nodes, pods and services have only IPv6 addresses
 set -euo pipefail
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 . "$here/network.sh"
@@ -19,6 +21,8 @@ case ${1-} in
 esac
 [[ -x $bin/kube-apiserver ]] || die "nothing in $bin: run build.sh first"
 [[ ! $pods || $EUID == 0 ]] || die "only root can start nodes"
+api_host=$api_ip
+[[ $api_ip != *:* ]] || api_host="[$api_ip]"
 port=${CLUSTER_PORT:-6443}
 etcd=http://127.0.0.1:$((port + 1))
 export KUBECONFIG=$kubeconfig
@@ -56,7 +60,7 @@ contexts: [{name: test-cluster, context: {cluster: test-cluster, user: $1}}]
 clusters:
 - name: test-cluster
   cluster:
-    server: https://$api_ip:$port
+    server: https://$api_host:$port
     certificate-authority-data: $(base64 -w0 "$run/pki/ca.crt")
 users:
 - name: $1
@@ -73,7 +77,7 @@ mkdir -m 700 "$run"/{etc,etcd,pki}
 openssl req -x509 "${new_key[@]}" -days 365 -subj /CN=test-cluster \
   -keyout "$run/pki/ca.key" -out "$run/pki/ca.crt" 2>/dev/null
 openssl genrsa -out "$run/pki/service-account.key" 2048 2>/dev/null
-cert apiserver /CN=kube-apiserver "IP:$api_ip,IP:$service_ip,DNS:localhost,DNS:kubernetes,DNS:kubernetes.default,DNS:kubernetes.default.svc,DNS:kubernetes.default.svc.cluster.local"
+cert apiserver /CN=kube-apiserver "IP:$api_ip,IP:$service_ip,DNS:localhost,DNS:kubernetes,DNS:kubernetes.default,DNS:kubernetes.default.svc,DNS:kubernetes.default.svc.$domain"
 client admin /O=system:masters/CN=admin "$kubeconfig"
 client kube-controller-manager /CN=system:kube-controller-manager
 

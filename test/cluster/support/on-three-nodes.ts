@@ -39,3 +39,9 @@ export function useEnsemble(): void {
     await removeOperator();
   });
 }
+
+/** Returns the name and the reclaim policy of each volume. */
+export async function volumes(): Promise<string[]> {
+  const fields = '{range.items[*]}{.metadata.name}={.spec.persistentVolumeReclaimPolicy}{","}{end}';
+  return (await kubectl(`get pv -o jsonpath=${fields}`)).split(",").slice(0, -1).sort();
+}

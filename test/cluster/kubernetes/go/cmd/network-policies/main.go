@@ -4,6 +4,7 @@ package main
 
 import (
 	"flag"
+	"strings"
 	"sync"
 	"time"
 
@@ -44,7 +45,8 @@ func main() {
 
 	config := &options.KubeRouterConfig{
 		ClusterIPCIDRs:     []string{*services},
-		EnableIPv4:         true,
+		EnableIPv4:         !strings.Contains(*services, ":"),
+		EnableIPv6:         strings.Contains(*services, ":"),
 		HostnameOverride:   *node,
 		IPTablesSyncPeriod: time.Minute,
 		NodePortRange:      "30000-32767",
