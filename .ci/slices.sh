@@ -72,7 +72,7 @@ slice faults "${vitest[@]}" test/integration/{faults,memory-cgroups}.test.ts
 slice year-leak "${vitest[@]}" test/integration/year.test.ts
 
 # Fresh seeds
-slice year npm run year -- --seed SEED
+slice year npm run year -- --seed SEED --scale 0.5
 slice fresh-sims .ci/seeds SEED 500
 slice fresh-power-cuts npm run power-cuts -- --cuts 5000 --seed SEED
 slice fresh-properties ENSEMBLE_PROPERTY_SEED=SEED ENSEMBLE_FUZZ_SEED=SEED ENSEMBLE_TREE_STEPS=6000 \

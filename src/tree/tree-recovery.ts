@@ -21,10 +21,10 @@ export class TreeRecovery {
    */
   mismatchCount = 0;
   /**
-   * Whether these transactions begin with an epoch. Only the digest shows that the end of the
-   * epoch before is missing from the log, because zxids always jump there.
+   * The first of these transactions, if it begins an epoch. Only the digest shows that the end of
+   * the epoch before is missing from the log, because zxids always jump there.
    */
-  hasGap = false;
+  gapBeforeZxid: bigint | undefined;
   /** Number of transactions replayed from the log. */
   replayedCount = 0;
   replayedBytes = 0;
@@ -73,7 +73,7 @@ export class TreeRecovery {
     this.replayedBytes += end - start;
     const isRight = this.#check.accepts(txn) || this.isSettling;
     this.mismatchCount = isRight ? 0 : this.mismatchCount + 1;
-    if (isRight) this.hasGap = false;
-    else if (this.mismatchCount === 1) this.hasGap = zxidCounter(txn.zxid) === 1;
+    if (isRight) this.gapBeforeZxid = undefined;
+    else if (this.mismatchCount === 1 && zxidCounter(txn.zxid) === 1) this.gapBeforeZxid = txn.zxid;
   }
 }

@@ -39,6 +39,11 @@ export interface VolumeRecord {
    * A transaction on the disk that is committed, as are all before it. It is saved now and then.
    */
   readonly committedZxid?: bigint | undefined;
+  /**
+   * From this transaction on, the digests in the log were wrong already when they were applied. So
+   * they are no sign of a deleted log.
+   */
+  readonly wrongDigestZxid?: bigint | undefined;
   /** Whether a person has accepted the loss of this history, if a leader has another. */
   readonly givesWay?: boolean | undefined;
   /** The incarnations that must never take part again, oldest first; absent if none. */
@@ -60,16 +65,17 @@ export function formatVolumeRecord(record: VolumeRecord): string {
   const { ensembleId, isIdSettled, isIncomplete, historyId, fenced } = record;
   const fields = { version: 1, ensembleId, isIdSettled, isIncomplete, historyId, fenced };
   const branch = record.branch && branchToJson(record.branch);
-  const { committedZxid: zxid, givesWay } = record;
-  const committedZxid = zxid === undefined ? undefined : formatHex(zxid);
-  return `${JSON.stringify({ ...fields, branch, committedZxid, givesWay })}\n`;
+  const { committedZxid, givesWay, wrongDigestZxid } = record;
+  const all = { ...fields, branch, committedZxid, givesWay, wrongDigestZxid };
+  const toText = (_: string, one: unknown) => (typeof one === "bigint" ? formatHex(one) : one);
+  return `${JSON.stringify(all, toText)}\n`;
 }
 
 /** @throws WireError `bad-value` if the text is not a valid volume record. */
 export function parseVolumeRecord(text: string): VolumeRecord {
   const fields = parseFields(text);
   const { version, ensembleId, isIdSettled, isIncomplete, historyId, fenced, branch } = fields;
-  const { committedZxid, givesWay } = fields;
+  const { committedZxid, givesWay, wrongDigestZxid } = fields;
   const isId = ensembleId === null || isEnsembleId(ensembleId);
   const areFlags = typeof isIdSettled === "boolean" && typeof isIncomplete === "boolean";
   const isHistoryId = historyId === undefined || isEnsembleId(historyId);
@@ -85,6 +91,7 @@ export function parseVolumeRecord(text: string): VolumeRecord {
     ...(fenced !== undefined && { fenced }),
     ...(branch !== undefined && { branch: branchFromJson(branch) }),
     ...(committedZxid !== undefined && { committedZxid: zxidFromJson(committedZxid) }),
+    ...(wrongDigestZxid !== undefined && { wrongDigestZxid: zxidFromJson(wrongDigestZxid) }),
     ...(givesWay === true && { givesWay }),
   };
 }

@@ -38,7 +38,8 @@ describe.skipIf(!HAS_PODS)("When a second node is lost", () => {
     const before = await volumes();
     await killNode("node-2");
     await whenSaid("nodes are available");
-    console.log((await run("kubectl", ["ensemble", "status", "-n", NAMESPACE])).stdout);
+    const { stdout } = await run("kubectl", ["ensemble", "status", "-n", NAMESPACE]);
+    expect(stdout).toContain("Bring back node node-2, or add a node with room");
     await write("/meanwhile");
     await killNode("node-3");
     await repairNode("node-2");

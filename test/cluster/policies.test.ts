@@ -12,6 +12,7 @@ import {
   installOperator,
   removeOperator,
 } from "./support/ensemble-on-cluster.ts";
+import { eventually } from "./support/eventually.ts";
 import { CLUSTER_HOME, apply, kubectl, must } from "./support/kubectl.ts";
 import { PATIENCE_MS, SPEC } from "./support/on-three-nodes.ts";
 
@@ -73,7 +74,8 @@ beforeAll(async () => {
     { apiVersion: "v1", kind: "Namespace", metadata: { name: NAMESPACE } },
   );
   const bare = () => kubectl(`create secret generic bare -n ${NAMESPACE} --dry-run=server`);
-  await expect.poll(() => bare().catch(String), { timeout: 60_000 }).toContain("No team");
+  const isRefused = async () => (await bare().catch(String)).includes("No team");
+  await eventually("the policy is in force", isRefused, 60_000);
 });
 
 afterAll(async () => {

@@ -41,3 +41,21 @@ ensemble.operatorDigest=${operatorDigest("secret")}`);
     .poll(async () => JSON.stringify(await read(again.adminPort, "readyz")))
     .toContain('"code":"fenced"');
 });
+
+test("an incomplete server without a leader fences itself, and nobody else", async () => {
+  const { file, server: first } = await startInProcess(`admin.serverPort=0
+admin.serverAddress=127.0.0.1
+server.2=127.0.0.2:1:2
+ensemble.bootstrap=explicit
+ensemble.operatorDigest=${operatorDigest("secret")}`);
+  await first.stop();
+  const config = { ...loadServerConfig(file), incarnation: "pod-1" };
+  const server = await startServer({ config, logger: nullLogger, clock: systemTimers });
+  onTestFinished(() => server.stop());
+  const { adminPort } = server;
+  expect(await fence(adminPort, "pod-1", "ip")).toBe(403);
+  expect(await fence(adminPort, "pod-2", OPERATOR)).toBe(503);
+  expect(await fence(adminPort, "pod-1", OPERATOR)).toBe(200);
+  const state = () => read(adminPort, "commands/member_state");
+  await expect.poll(state).toMatchObject({ fenced: ["pod-1"] });
+});

@@ -1,5 +1,6 @@
 /** What `status` says about lost nodes, and about a majority in one node or zone. */
 import type { Condition } from "../api/conditions.ts";
+import { WAITS_FOR_ROOM } from "../plan/node-conditions.ts";
 import type { ClusterState } from "./cluster-state.ts";
 import { NODE_LOST, type MemberRow } from "./member-rows.ts";
 
@@ -21,6 +22,8 @@ export function adviseOnLostNode(
   const isDown = state.conditions.some(({ reason }) => reason === "QuorumLost");
   const recover = "If its volumes are lost, follow 'ensemble docs operate/recovery'";
   if (isDown) return `Bring back ${back}. ${recover}`;
+  const lacksRoom = state.conditions.some(({ message }) => message.includes(WAITS_FOR_ROOM));
+  if (lacksRoom) return `Bring back ${back}, or add a node with room for ${lost.pod}`;
   return `Bring back ${back}, or replace its member now: ${moveCommand(state, lost)}`;
 }
 

@@ -5,6 +5,8 @@ import { memberOf, nameMembers, sidsOf, type EnsembleView } from "./ensemble-vie
 import { findBlocker, isStranded, type Blocker } from "./relocate.ts";
 import { VOTERS_MIN, findCrowd } from "./room.ts";
 
+export const WAITS_FOR_ROOM = "A member keeps its volume until a node";
+
 /** Returns sentences about the lost nodes, and what happens next; null if no node is lost. */
 export function describeLostNodes(view: EnsembleView): string | null {
   const stranded = view.observed.members.filter((member) => isStranded(view, member));
@@ -40,7 +42,7 @@ function describeOutlook(
       const where = wanted.allowsCrowding === true ? "" : " that no quorum would depend on";
       const problem = probe?.problem ? ` (${probe.problem})` : "";
       const way = where && ", or set spec.placement.allowMajorityInOnePlace";
-      return `A member keeps its volume until a node${where} has room${problem}: add one${way}`;
+      return `${WAITS_FOR_ROOM}${where} has room${problem}: add one${way}`;
     }
     case null:
       return "The replacement is under way";

@@ -10,15 +10,13 @@ import { describeEnvironment } from "./environment.ts";
 import { folderBytes } from "./folder-size.ts";
 import { formatDouble } from "./java-text.ts";
 import { monitorValues } from "./monitor-values.ts";
-import { VERSION_TEXT, type PortKind, type ServerFacts } from "./server-facts.ts";
+import { NOT_SERVING, VERSION_TEXT, type PortKind, type ServerFacts } from "./server-facts.ts";
 import { dumpSessions } from "./session-report.ts";
 import type { TraceMask } from "./trace-mask.ts";
 import { formatPathsBySession, formatSessionsByPath, formatWatchSummary } from "./watch-report.ts";
 
 /** Text that is ready at once, later, or in pieces that the caller may request over many turns. */
 export type WordAnswer = string | Promise<string> | Iterable<string>;
-
-const NOT_SERVING = "This ZooKeeper instance is not currently serving requests";
 
 /**
  * Returns the answer to `word`, which must be an allowed four-letter word other than `stmk`.

@@ -235,3 +235,6 @@ export class ServerFacts {
     return this.#parts;
   }
 }
+
+/** ZooKeeper's words, which tools look for. */
+export const NOT_SERVING = "This ZooKeeper instance is not currently serving requests";

@@ -13,6 +13,7 @@ export class CommitRecord {
   readonly #disk: DiskQueue;
   readonly #storage: Storage;
   #saved: bigint | undefined;
+  #wrongSince: bigint | null | undefined;
   #dueAtMs = 0;
   #epoch: number | undefined;
 
@@ -29,6 +30,14 @@ export class CommitRecord {
     this.#epoch = epoch;
     this.#dueAtMs = nowMs + SAVE_EVERY_MS;
     void this.save();
+  }
+
+  /** Saves since when the digests are wrong; see `ReplicatedTree.wrongSince`. */
+  noteDigests(wrongSince: bigint | null | undefined): void {
+    if (wrongSince === this.#wrongSince) return;
+    this.#wrongSince = wrongSince;
+    const wrongDigestZxid = wrongSince ?? undefined;
+    void this.#storage.amendVolume({ wrongDigestZxid }).catch(() => undefined);
   }
 
   /** Never fails: the next write to the log meets any fault of the disk. */

@@ -40,8 +40,8 @@ export interface LoadedState {
   /** Number of transactions replayed from the log. */
   readonly replayedCount: number;
   readonly replayedBytes: number;
-  /** Whether transactions seem to be missing before an epoch of the log. */
-  readonly hasGap: boolean;
+  /** The first transaction of an epoch, if others seem to be missing before it. */
+  readonly gapBeforeZxid: bigint | undefined;
   /**
    * Whether the tree has parts of later transactions, so that its digest is not right yet. These
    * transactions are all decided.
@@ -128,7 +128,7 @@ export async function loadState(storage: Storage, options: LoadOptions): Promise
   setLongCrc32(crc32);
   const target = new TreeRecovery(options.reads353);
   const recovered = await storage.recover(target, options.recentCount, options.recentBytes);
-  const { tree, mismatchCount, replayedCount, replayedBytes, hasGap, isSettling } = target;
+  const { tree, mismatchCount, replayedCount, replayedBytes, gapBeforeZxid, isSettling } = target;
   if (mismatchCount > 0) {
     options.logger.error("The recovered tree's digest is not the logged one", {
       zxid: formatHex(recovered.lastZxid),
@@ -137,7 +137,8 @@ export async function loadState(storage: Storage, options: LoadOptions): Promise
   }
   const configText = writeConfigNode(tree, options.activeConfig());
   const isEmpty = recovered.snapshotZxid < 0n && recovered.lastZxid === 0n;
-  const state = { tree, replayedCount, replayedBytes, hasGap, isSettling, isEmpty, configText };
+  const replayed = { replayedCount, replayedBytes, gapBeforeZxid };
+  const state = { tree, ...replayed, isSettling, isEmpty, configText };
   if (isEmpty && (!options.mayBeginEmpty || storage.isQuarantined)) {
     const uninitialised = { ...recovered, lastZxid: UNINITIALISED_ZXID };
     return { ...state, recovered: uninitialised };

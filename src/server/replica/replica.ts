@@ -209,6 +209,7 @@ export class Replica {
     if (this.#isStalledLeader()) this.peer.stepDown("The disk is stalled: one write does not end");
     this.peer.tick(nowMs);
     this.#commits.tick(nowMs);
+    this.#commits.noteDigests(this.#state.wrongSince);
     for (let ready = this.peer.ready(); !isEmptyReady(ready); ready = this.peer.ready()) {
       this.#carryOut(ready);
     }

@@ -55,6 +55,8 @@ export interface WaitingClients {
 export class ReplicatedTree {
   /** Recent digests of the tree, for comparing servers. */
   readonly digests = new DigestHistory();
+  /** The first of the last transactions whose digests were wrong; null after a right one. */
+  wrongSince: bigint | null | undefined;
   readonly #options: ReplicatedTreeOptions;
   readonly #txn = new TxnView();
   readonly #reply = new TxnReply();
@@ -113,6 +115,7 @@ export class ReplicatedTree {
     if (!this.#isSettling) {
       const isRight = this.#check.accepts(txn);
       if (!isRight) this.#reportMismatch(txn);
+      this.wrongSince = isRight ? null : (this.wrongSince ?? txn.zxid);
       this.#wasRight = isRight;
       this.digests.applied(txn.zxid, tree);
     }

@@ -53,7 +53,9 @@ export async function settleVolume(
   if (isEmpty && !mayBeginEmpty) volume = { ...volume, isIncomplete: true };
   if (!hasOtherVoters(config)) volume = await beginAlone(volume, start);
   const { lastZxid } = former ?? loaded.recovered;
-  const hasLoss = loaded.hasGap || (volume.committedZxid ?? -1n) > lastZxid;
+  const { gapBeforeZxid } = loaded;
+  const hasGap = gapBeforeZxid !== undefined && gapBeforeZxid !== volume.wrongDigestZxid;
+  const hasLoss = hasGap || (volume.committedZxid ?? -1n) > lastZxid;
   if (hasLoss) volume = withLoss(volume, found, start);
   else if (volume.branch?.isAlone === true && hasOtherVoters(config)) {
     // An only voter has committed all that it has logged.

@@ -8,7 +8,7 @@ import type { Caller } from "../admin-logins.ts";
 import type { Method } from "../allowed-methods.ts";
 import { formatHomePage } from "../home-page.ts";
 import type { ProbeAnswer } from "../probes.ts";
-import type { ServerFacts } from "../server-facts.ts";
+import { NOT_SERVING, type ServerFacts } from "../server-facts.ts";
 import type { TraceMask } from "../trace-mask.ts";
 import { accountCommands } from "./account-commands.ts";
 import type { AdminCommand, CommandResult } from "./admin-command.ts";
@@ -36,8 +36,6 @@ export interface CommandRequest extends Caller {
 /** A complete result: `data` has all fields that the answer shows. */
 export type CommandAnswer = Required<Pick<CommandResult, "statusCode" | "headers" | "data">> &
   Pick<CommandResult, "file">;
-
-const NOT_SERVING = "This ZooKeeper instance is not currently serving requests";
 
 export class AdminCommands {
   readonly #facts: ServerFacts;
@@ -125,7 +123,8 @@ export class AdminCommands {
   async #evaluate(command: AdminCommand, request: CommandRequest): Promise<Verdict> {
     const { remoteAddress } = request;
     const facts = this.#facts;
-    if (facts.mode === null && command.needsServer !== false) {
+    const lacksTree = command.needsRoot === true && facts.parts === undefined;
+    if (lacksTree || (facts.mode === null && command.needsServer !== false)) {
       const statusCode = command.isStatusTrusted === true ? 503 : 200;
       return { authInfo: [], refusal: { statusCode, error: NOT_SERVING } };
     }

@@ -3,23 +3,35 @@
  * (decision 0027). A fence cannot be taken back, so only a super user may set one.
  */
 import { isEnsembleId } from "../../../wire/index.ts";
+import { NOT_SERVING } from "../server-facts.ts";
 import { refuseParameter } from "./admin-command.ts";
 import type { AdminCommand, CommandContext, CommandResult } from "./admin-command.ts";
 
 export const fenceCommands: readonly AdminCommand[] = [
-  { names: ["fence"], method: "POST", needsRoot: true, isStatusTrusted: true, run: fence },
+  {
+    names: ["fence"],
+    method: "POST",
+    needsRoot: true,
+    needsServer: false,
+    isStatusTrusted: true,
+    run: fence,
+  },
 ];
 
 function fence({ facts, parameters, isSuper }: CommandContext): CommandResult {
   if (!isSuper) return { statusCode: 403, data: { error: "Only a super user may fence a server" } };
   const target = parameters.get("target") ?? "";
   if (!isEnsembleId(target)) return refuseParameter("target", "the uid of a pod", target);
-  const replica = facts.parts?.replica;
+  const { replica } = facts;
+  const isSelf = target === facts.config.incarnation;
   // An incomplete server has counted for nothing, and makes sure in this way that it never will.
-  if (target === facts.config.incarnation && replica?.peer.isIncomplete !== true) {
+  const isWithdrawal = isSelf && replica.peer.isIncomplete;
+  if (facts.mode === null && !isWithdrawal) {
+    return { statusCode: 503, data: { error: NOT_SERVING } };
+  }
+  if (isSelf && !isWithdrawal) {
     return { statusCode: 409, data: { error: "The target is this server" } };
   }
-  if (replica === undefined) return { statusCode: 503, data: { error: "The server is starting" } };
   replica.peer.fence(target);
   replica.schedule();
   return {};
