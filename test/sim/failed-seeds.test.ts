@@ -96,7 +96,8 @@ const OPERATOR: readonly (readonly [...Row, reaches?: Reaches])[] = [
   [49_597, "claims were not marked while the ensemble was paused"],
   [85_544_208, "a new authority did not wait for a pending pod", { action: "changeStores" }],
   [131_743_479, "a member on a deleted volume got a vote", { action: "recordAdopted" }],
-  [194_139_571, "a fenced member stayed out when a disk was lost", { text: '"reason":"Fenced"' }],
+  [194_139_571, "a fenced member stayed out when a disk was lost"],
+  [117, "stands in for the seed above, which fences nobody now", { text: '"reason":"Fenced"' }],
 ];
 
 describe("npm run sim --", () => {

@@ -145,9 +145,8 @@ test("a member that cannot start is reported in its own words, or in those of it
   await world.until(() => world.condition("Degraded") === "True/MemberFailing");
   expect(messageOf("Degraded")).toMatch(/ \(zk-1: No such key\)$/u);
   const message = "MountVolume.SetUp failed: driver vault not found";
-  // The fake API server selects no fields, so this Event must be the newest of all.
-  const lastTimestamp = "2999-01-01T00:00:00Z";
-  world.server.put("events", "zk-1.mount", { reason: "FailedMount", message, lastTimestamp });
+  const involvedObject = { uid: world.server.get("pods", "zk-1")!.metadata.uid };
+  world.server.put("events", "zk-1.mount", { reason: "FailedMount", message, involvedObject });
   wait("ContainerCreating");
   await world.until(() => world.condition("Degraded") === "True/PodRefused");
   expect(messageOf("Degraded")).toBe(`Kubernetes refuses a pod: zk-1: ${message}`);
