@@ -1,4 +1,4 @@
-/** Argo CD's Lua and Flux's kstatus judge the statuses that the operator writes. */
+/** Argo CD's Lua and Flux's kstatus evaluate the statuses that the operator writes. */
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { load } from "js-yaml";
@@ -10,21 +10,24 @@ import { STORE } from "../../src/operator/backup/resources.ts";
 import { World } from "../operator/reconcile/support/world.ts";
 import { cachedPath } from "../support/installs/cache.ts";
 
-const JUDGE = cachedPath("gitops");
+const PROGRAM = cachedPath("gitops");
 const { data: SCRIPTS } = load(readFileSync("manifests/argocd-health.yaml", "utf8")) as {
   data: Record<string, string>;
 };
 
 beforeAll(() => {
-  const flags = ["-trimpath", "-gcflags=all=-N -l -dwarf=false", "-o", JUDGE];
+  const flags = ["-trimpath", "-gcflags=all=-N -l -dwarf=false", "-o", PROGRAM];
   const options = { cwd: "test/cluster/kubernetes/go", env: { ...process.env, CGO_ENABLED: "0" } };
   execFileSync("go", ["build", ...flags, "./cmd/gitops"], options);
 }, 20 * 60_000);
 
 /** Returns the verdicts of Argo CD and of Flux. */
-function judge(object: Record<string, unknown>): string {
+function evaluate(object: Record<string, unknown>): string {
   const script = SCRIPTS[`resource.customizations.health.ensemble.dev_${String(object["kind"])}`]!;
-  const output = execFileSync(JUDGE, [script], { input: JSON.stringify(object), encoding: "utf8" });
+  const output = execFileSync(PROGRAM, [script], {
+    input: JSON.stringify(object),
+    encoding: "utf8",
+  });
   const { argo, flux, message } = JSON.parse(output) as Record<string, string>;
   expect(message).toMatch(/^[A-Za-z].* /u);
   return `${argo} ${flux}`;
@@ -40,23 +43,23 @@ test.each(["Ensemble", ...BACKUP_KINDS.map(({ kind }) => kind)])(
   (kind) => {
     const crd = readFileSync(`crds/ensemble.dev_${kind.toLowerCase()}s.yaml`, "utf8");
     expect(crd).toMatch(/default:\s+observedGeneration: -1/u);
-    expect(judge(objectOf(kind, { observedGeneration: -1 }))).toBe("Progressing InProgress");
+    expect(evaluate(objectOf(kind, { observedGeneration: -1 }))).toBe("Progressing InProgress");
   },
 );
 
-test("an ensemble is judged by what it does", async () => {
+test("an ensemble is evaluated by what it does", async () => {
   const world = await World.open();
   onTestFinished(() => world.close());
   const after = async (type: string, state: string): Promise<string> => {
     await world.until(() => world.condition(type) === state);
-    return judge(world.ensemble());
+    return evaluate(world.ensemble());
   };
   world.apply({ replicas: 3 });
   world.startOperator();
   expect(await after("Progressing", "True/Forming")).toBe("Progressing InProgress");
   expect(await after("Ready", "True/AsWanted")).toBe("Healthy Current");
   world.apply({ config: { tickTime: 1000 } });
-  expect(judge(world.ensemble())).toBe("Progressing InProgress");
+  expect(evaluate(world.ensemble())).toBe("Progressing InProgress");
   expect(await after("Progressing", "True/Rolling")).toBe("Progressing InProgress");
   await after("Ready", "True/AsWanted");
   world.apply({ config: { tickTime: "soon" } });
@@ -90,6 +93,6 @@ test.each([
   const client = { apply: (_: unknown, written: KubeObject) => (status = written["status"]) };
   const said = { phase, message: "Some words", isWarning: true, wallMs: 0 };
   await report(client as unknown as KubeClient, STORE, objectOf(kind, undefined), said);
-  expect(judge(objectOf(kind, status))).toBe(expected);
-  expect(judge(objectOf(kind, status, 2))).toBe("Progressing InProgress");
+  expect(evaluate(objectOf(kind, status))).toBe(expected);
+  expect(evaluate(objectOf(kind, status, 2))).toBe("Progressing InProgress");
 });

@@ -128,7 +128,7 @@ function recover({ site, named: [survivor] }: Advised): boolean {
   for (const member of members) member.hold();
   const isDone = survivor !== undefined && commands.recover(survivor);
   for (const member of isDone ? members.filter((one) => one !== survivor) : []) {
-    if (member.historyFiles.length > 0) commands.rejoin(member, survivor!);
+    if (member.historyFiles.length > 0) commands.rejoin(member, survivor);
     member.configure(survivor!.lines, "explicit");
   }
   for (const member of members) member.release();

@@ -8,7 +8,7 @@ import { isYes } from "../../member-settings.ts";
 import { ownersOf } from "../../objects/cluster-reader.ts";
 import { finding, type Finding } from "../finding.ts";
 import { PRAVEGA_KIND } from "./find-managers.ts";
-import { type Variable } from "./old-objects.ts";
+import type { Variable } from "./old-objects.ts";
 import type { OldProcess } from "./read-process.ts";
 
 export interface Preparation {

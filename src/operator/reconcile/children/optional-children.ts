@@ -58,11 +58,8 @@ export async function keepOptional(
     const text = manifest === undefined ? null : JSON.stringify(manifest);
     const before = memory.unwatched.get(kind);
     const isDone = before === text;
-    const child = manifest ?? {
-      apiVersion: `${group}/${version}`,
-      kind,
-      metadata: { name, namespace },
-    };
+    const apiVersion = `${group}/${version}`;
+    const child = manifest ?? { apiVersion, kind, metadata: { name, namespace } };
     await attempt(child, isDone, async () => {
       if (manifest !== undefined) await putChild(manifest, undefined, tools);
       else await deleteUnwatched(child, owner.uid, tools);

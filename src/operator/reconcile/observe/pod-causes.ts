@@ -76,7 +76,7 @@ export async function findPodCauses(
   return causes;
 }
 
-/** Returns why a StatefulSet could last not create a pod or a claim; null if no Event says so. */
+/** Returns why a StatefulSet could last not create a pod or a claim; null without an Event. */
 async function readRefusal(
   client: KubeClient,
   set: KubeObject | undefined,

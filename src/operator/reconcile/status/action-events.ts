@@ -14,6 +14,13 @@ const STORE_EVENTS = {
   distrust: ["AuthorityDropped", "Members no longer trust an authority"],
 } as const;
 
+const STAGING_EVENTS = {
+  begun: ["RestoreStaging", "A restore begins, and can still be cancelled"],
+  withdrawn: ["RestoreWithdrawn", "The members remove the data of a backup"],
+} as const;
+
+type Named = readonly [reason: string, what: string];
+
 /** Returns the Event for an action that was carried out; null if the action is not worth one. */
 export function describeAction(
   ensemble: Ensemble,
@@ -31,11 +38,9 @@ export function describeFailure({ action }: EnsembleStep, error: Error): EventNo
   return { type: "Warning", reason: "ActionFailed", action: capitalise(action.kind), note };
 }
 
-function nameAction(
-  ensemble: Ensemble,
-  action: EnsembleAction,
-): readonly [reason: string, what: string] | null {
+function nameAction(ensemble: Ensemble, action: EnsembleAction): Named | null {
   const pod = (sid: number): string => podName(ensemble, sid);
+  const isNew = ensemble.status?.phase === undefined;
   switch (action.kind) {
     case "recordForming":
       return ["Forming", `The ensemble starts with ${action.founders.length} members`];
@@ -44,13 +49,9 @@ function nameAction(
     case "recordImporting":
       return ["Importing", `${action.servers.length} servers will be replaced`];
     case "recordStaging":
-      return action.offer === null
-        ? ["RestoreWithdrawn", "The members remove the data of a backup"]
-        : ["RestoreStaging", "A restore begins, and can still be cancelled"];
+      return STAGING_EVENTS[action.offer === null ? "withdrawn" : "begun"];
     case "recordRecovery":
-      if (isCopy(action)) return ["Copied", "The ensemble is a copy"];
-      if (action.source !== undefined) return ["Restoring", "All data is replaced by a backup"];
-      return ["Recovering", `The quorum of ensemble ${action.lostUid} was given up`];
+      return nameRecovery(action);
     case "recordRunning":
       return nameRunning(ensemble);
     case "resizeStatefulSet":
@@ -74,23 +75,20 @@ function nameAction(
     case "deleteClaim":
       return ["VolumeDeleted", `Claim ${action.name} was deleted`];
     case "requestMove":
-      return ["MemberMoving", `${pod(action.sid)} moves to another node`];
     case "keepVolumes":
-      return ["VolumeKept", `The volume of ${pod(action.sid)} stays until a new one has all data`];
     case "recallVolumes":
-      return ["VolumeRecalled", `${pod(action.sid)} goes back to its former volume`];
     case "releaseVolumes":
-      return ["VolumeReleased", `No volume of ${pod(action.sid)} is kept beyond its claim now`];
+      return nameMove(action.kind, pod(action.sid));
     case "growClaim":
       return ["VolumeGrowing", `Claim ${action.name} requests a larger volume`];
     case "orphanPods":
       return ["StatefulSetReplaced", `The StatefulSet of the ${action.component} is recreated`];
     case "recordTls":
-      if (ensemble.status?.phase === undefined) return null;
-      return ["TlsChanged", `The TLS stage is ${action.tls.stage}`];
+      return isNew ? null : ["TlsChanged", `The TLS stage is ${action.tls.stage}`];
     case "recordSasl":
-      if (ensemble.status?.phase === undefined) return null;
-      return ["SaslChanged", `SASL between the members is at step ${action.saslStep} of 3`];
+      return isNew
+        ? null
+        : ["SaslChanged", `SASL between the members is at step ${action.saslStep} of 3`];
     case "createAuthority":
       return ["AuthorityCreated", `Secret ${ownAuthorityName(ensemble)} has a new authority`];
     case "createStores":
@@ -109,7 +107,26 @@ function nameAction(
   }
 }
 
-function nameRunning(ensemble: Ensemble): readonly [reason: string, what: string] {
+function nameMove(
+  kind: "requestMove" | `${"keep" | "recall" | "release"}Volumes`,
+  pod: string,
+): Named {
+  const events = {
+    requestMove: ["MemberMoving", `${pod} moves to another node`],
+    keepVolumes: ["VolumeKept", `The volume of ${pod} stays until a new one has all data`],
+    recallVolumes: ["VolumeRecalled", `${pod} goes back to its former volume`],
+    releaseVolumes: ["VolumeReleased", `No volume of ${pod} is kept beyond its claim now`],
+  } as const;
+  return events[kind];
+}
+
+function nameRecovery(action: Extract<EnsembleAction, { kind: "recordRecovery" }>): Named {
+  if (isCopy(action)) return ["Copied", "The ensemble is a copy"];
+  if (action.source !== undefined) return ["Restoring", "All data is replaced by a backup"];
+  return ["Recovering", `The quorum of ensemble ${action.lostUid} was given up`];
+}
+
+function nameRunning(ensemble: Ensemble): Named {
   const { spec, status } = ensemble;
   if (isCopying(readRecord(ensemble))) return ["Formed", "The copy has formed"];
   if (status?.phase === "Recovering") {
