@@ -1,11 +1,17 @@
 {{- /* An older definition drops the fields that it lacks from all objects, without a word. The
-operator names the fields in use on its lease. */}}
+operator names the fields in use on its lease.
+
+Both objects stay as the CRDs do. An API server that has once had no such policy shows later ones
+an old lease, until it restarts. */}}
 {{- $name := printf "fields.%s" (include "operator.clusterName" .) }}
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
   name: {{ $name }}
   labels: {{- include "operator.labels" . | nindent 4 }}
+  {{- if .Values.crds.keep }}
+  annotations: { helm.sh/resource-policy: keep }
+  {{- end }}
 spec:
   failurePolicy: Ignore
   paramKind: { apiVersion: coordination.k8s.io/v1, kind: Lease }
@@ -47,6 +53,9 @@ kind: ValidatingAdmissionPolicyBinding
 metadata:
   name: {{ $name }}
   labels: {{- include "operator.labels" . | nindent 4 }}
+  {{- if .Values.crds.keep }}
+  annotations: { helm.sh/resource-policy: keep }
+  {{- end }}
 spec:
   policyName: {{ $name }}
   paramRef:

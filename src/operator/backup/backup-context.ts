@@ -4,7 +4,7 @@ import type { Timers } from "../../system/index.ts";
 import type { BackupSpec, StoreSpec } from "../api/backup-schemas.ts";
 import { readFields, type Ensemble } from "../api/index.ts";
 import type { MomentSpec } from "../api/spec-schema.ts";
-import { findAdditionProblems } from "../desired/addition-problems.ts";
+import { findAdditionProblems, findMetadataProblems } from "../desired/addition-problems.ts";
 import type { BackupContext } from "../desired/backup-children.ts";
 import { RESERVED_IN_BACKUPS } from "../desired/backup-pods.ts";
 import { WITHOUT_GROUP, listingName } from "../desired/listing-job.ts";
@@ -64,8 +64,11 @@ export function findStore(
   if (object === undefined) throw new Refusal(`There is no EnsembleBackupStore ${name}`);
   const { spec } = readOwner<StoreSpec>(object);
   const problems = findAdditionProblems(spec.podTemplate ?? {}, RESERVED_IN_BACKUPS);
-  if (problems.length === 0) return { name, spec };
-  const fields = problems.map((problem) => `spec.podTemplate.${problem}`);
+  const fields = [
+    ...problems.map((problem) => `spec.podTemplate.${problem}`),
+    ...findMetadataProblems(spec.commonMetadata),
+  ];
+  if (fields.length === 0) return { name, spec };
   throw new Refusal(`EnsembleBackupStore ${name}: ${fields.join("; ")}`);
 }
 

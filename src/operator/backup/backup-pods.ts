@@ -64,6 +64,11 @@ export function troubleOf(pod: KubeObject | undefined): string | null {
   return unscheduledOf(pod)?.message ?? null;
 }
 
+export function keepsFailing(pod: KubeObject | undefined): boolean {
+  const { restartCount = 0 } = containerOf(statusOf(pod), BACKUP_CONTAINER) ?? {};
+  return restartCount >= 2 && (lastEndOf(pod)?.exitCode ?? 0) !== 0;
+}
+
 /** Whether no node takes a pod. */
 export function isUnschedulable(pod: KubeObject | undefined): boolean {
   return unscheduledOf(pod) !== undefined;

@@ -16,7 +16,7 @@ import {
   type BackupTools,
 } from "./backup-context.ts";
 import { readOwner, type Report } from "./backup-object.ts";
-import { findPod, isUnschedulable, lostNodeOf, troubleOf } from "./backup-pods.ts";
+import { findPod, isUnschedulable, keepsFailing, lostNodeOf, troubleOf } from "./backup-pods.ts";
 import { checkSchedule } from "./check-times.ts";
 import { refusalOfDeployment } from "./pod-refusals.ts";
 import { STORE } from "./resources.ts";
@@ -72,7 +72,10 @@ export async function reconcileSchedule(
     const report = { phase: "NotArchiving", message: failure, isWarning: true };
     return { report, requeueAfterMs: LOOK_MS };
   }
-  return { report: await look(pod, tools), requeueAfterMs: LOOK_MS };
+  return {
+    report: await look(pod, tools, ensemble.status?.phase === "Forming"),
+    requeueAfterMs: LOOK_MS,
+  };
 }
 
 /** The Prometheus operator may not be installed. Each form of its objects is applied once. */
@@ -88,13 +91,17 @@ async function keepMonitoring(child: Manifest, isWanted: boolean, uid: string, t
   }
 }
 
-async function look(pod: KubeObject | undefined, { ask }: BackupTools): Promise<Report> {
+async function look(
+  pod: KubeObject | undefined,
+  { ask }: BackupTools,
+  isForming: boolean,
+): Promise<Report> {
   let seen: ArchiverReport;
   try {
     seen = (await ask(pod, "/status")) as ArchiverReport;
   } catch {
     const message = troubleOf(pod) ?? "The archiver is starting";
-    const isStuck = lostNodeOf(pod) !== null || isUnschedulable(pod);
+    const isStuck = lostNodeOf(pod) !== null || isUnschedulable(pod) || keepsFailing(pod);
     return { phase: isStuck ? "NotArchiving" : "Starting", message, isWarning: isStuck };
   }
   const facts = {
@@ -107,6 +114,7 @@ async function look(pod: KubeObject | undefined, { ask }: BackupTools): Promise<
     const message = seen.lastError ?? "Every transaction is archived within seconds";
     return { phase: "Archiving", message, facts, isWarning };
   }
+  if (isForming) return { phase: "Starting", message: "The Ensemble has not formed yet", facts };
   // Only here, because the end moves all the time while the archiver works.
   const end = seen.to === null ? "" : `The archive ends at ${seen.to}. `;
   const message = `${end}${seen.lastError ?? "The archiver is connecting"}`;

@@ -2,6 +2,7 @@
  * Finds additions to a pod that Kubernetes would refuse only when it creates the pod, or that would
  * replace or hide something of the operator.
  */
+import type { CommonMetadata } from "../api/pod-schema.ts";
 import { SECRETS_FOLDER, VOLUME_KINDS, type PodAdditions } from "../api/pod-additions.ts";
 import { OWN_VOLUME_PREFIX } from "./pod.ts";
 
@@ -90,4 +91,22 @@ export function normalPath(path: string): string {
     else if (part !== "" && part !== ".") parts.push(`/${part}`);
   }
   return parts.join("");
+}
+
+const LABEL_NAME = /^[\da-z](?:[\w.-]{0,61}[\da-z])?$/iu;
+const KEY_PREFIX = /^[\da-z](?:[\d.a-z-]{0,251}[\da-z])?\//u;
+
+/** Finds what Kubernetes would refuse on each child. Returns a sentence for each. */
+export function findMetadataProblems({
+  labels = {},
+  annotations = {},
+}: CommonMetadata = {}): string[] {
+  const name = "up to 63 letters, digits and ._-, with a letter or digit at both ends";
+  const keys = [...Object.keys(labels), ...Object.keys(annotations)]
+    .filter((key) => !LABEL_NAME.test(key.replace(KEY_PREFIX, "")))
+    .map((key) => `the key '${key}': expected ${name}, after an optional domain and /`);
+  const values = Object.entries(labels)
+    .filter(([, value]) => value !== "" && !LABEL_NAME.test(value))
+    .map(([key, value]) => `the label ${key}: expected ${name}, found '${value}'`);
+  return [...keys, ...values].map((problem) => `spec.commonMetadata: ${problem}`);
 }

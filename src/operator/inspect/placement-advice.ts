@@ -41,7 +41,11 @@ export function adviseOnCrowding(
   );
   // Without the right to read Nodes, only the condition's message names the members.
   const { pod } = crowd.findLast(({ role }) => role !== "leader") ?? { pod: "POD" };
-  return `Move a member to another ${place}: ${moveCommand(state, { pod })}`;
+  // Without room, a move copies all data and crowds the same place or another.
+  return (
+    `Bring back or add a ${place} without a voter. If no member then moves there by itself, ` +
+    `run: ${moveCommand(state, { pod })}`
+  );
 }
 
 function moveCommand({ name, namespace }: ClusterState, { pod }: Pick<MemberRow, "pod">): string {

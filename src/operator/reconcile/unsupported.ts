@@ -1,6 +1,6 @@
 /** Finds settings that the operator does not support (yet), to refuse instead of ignore them. */
 import type { Ensemble } from "../api/index.ts";
-import { findAdditionProblems } from "../desired/addition-problems.ts";
+import { findAdditionProblems, findMetadataProblems } from "../desired/addition-problems.ts";
 import { RESERVED_IN_MEMBERS } from "../desired/pod-template.ts";
 import { findTlsKeys, needsCertificates } from "../desired/tls.ts";
 import { SASL_STEP_KEYS, saslStepOf } from "../login-settings.ts";
@@ -19,6 +19,7 @@ export function findUnsupported(ensemble: Ensemble, clusterDomain: string | null
     ...findAdditionProblems(ensemble.spec.podTemplate, RESERVED_IN_MEMBERS).map(
       (problem) => `spec.podTemplate.${problem}`,
     ),
+    ...findMetadataProblems(ensemble.spec.commonMetadata),
     ...findFlagProblems(ensemble),
     ...findTlsProblems(ensemble),
     ...findImportProblems(ensemble),

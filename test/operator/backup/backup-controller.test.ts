@@ -619,3 +619,24 @@ test("a restore that its archive cannot serve is refused, until it is changed", 
   run("undo-restored", READY);
   await until(() => phaseOf("ensemblerestores", "undo") === "AwaitsConsent");
 });
+
+test("an archiver is starting while its Ensemble forms, and stalled once it keeps failing", async () => {
+  const server = await open();
+  server.patch("ensembles", get("ensembles", "zk"), { status: { phase: "Forming" } });
+  answers["/status"] = {
+    ensemble: null,
+    gaps: [],
+    from: null,
+    to: null,
+    lastError: "Cannot connect",
+  };
+  run("zk-archiver", { podIP: "10.0.0.9" });
+  await settle();
+  create("EnsembleBackupSchedule", "zk", SCHEDULE);
+  await until(() => phaseOf("ensemblebackupschedules", "zk") === "Starting");
+  expect(events).toEqual([]);
+  delete answers["/status"];
+  const lastState = { terminated: { exitCode: 1, message: "ensemble: permission denied" } };
+  run("zk-archiver", { containerStatuses: [{ name: "backup", restartCount: 2, lastState }] });
+  await until(() => phaseOf("ensemblebackupschedules", "zk") === "NotArchiving");
+});

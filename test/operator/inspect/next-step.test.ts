@@ -86,7 +86,8 @@ test("a majority in one zone leads to the command that moves one of its members"
   const message = "The loss of zone a stops the service: it has members zk-0 and zk-1";
   const conditions = [buildCondition("FaultTolerant", "MajorityInZone", message, context)];
   expect(look(ready, { conditions }).next).toBe(
-    "Move a member to another zone: kubectl ensemble move zk -n prod --member zk-1",
+    "Bring back or add a zone without a voter. If no member then moves there by itself, run: " +
+      "kubectl ensemble move zk -n prod --member zk-1",
   );
 });
 
