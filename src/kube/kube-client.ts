@@ -1,12 +1,14 @@
 /**
  * The verbs of the Kubernetes API that an operator needs, on raw JSON: reads that bypass caches,
  * lists in pages, server-side apply, deletion of exactly the object that was looked at, and
- * watches. A call is tried once, except for one renewal of the token. The queue and the reflector
- * decide whether to try again, because they know what else has happened since.
+ * watches. A call is tried once, except after a renewal of the token, and for a read that flow
+ * control turns away. The queue and the reflector decide whether to try again, because they know
+ * what else has happened since.
  */
 
+import { randomInt } from "node:crypto";
 import type { IncomingMessage } from "node:http";
-import type { Timers } from "../system/index.ts";
+import { pause, type Timers } from "../system/index.ts";
 import { jsonLines } from "./json-lines.ts";
 import type { KubeConnection, KubeRequest } from "./kube-connection.ts";
 import { KubeError, errorOfResponse } from "./kube-error.ts";
@@ -27,6 +29,12 @@ const PAGE_OBJECTS = 500;
 
 /** A longer list means that the server is broken: no cluster holds half a million such objects. */
 const PAGES_MAX = 1000;
+
+/**
+ * The longest pauses before a read is repeated. A pass needs all of its ten reads, so it would
+ * seldom end if each refusal failed it. A write is not repeated, because its reasons age.
+ */
+const THROTTLED_MS = [200, 400, 800, 1600, 3200];
 
 /** Selects objects of a type; an omitted field selects all. */
 export interface Selection {
@@ -290,12 +298,18 @@ export class KubeClient {
   }
 
   /** Opens a request. Throws the matching error if the status is not a success. */
-  async #open(request: KubeRequest): Promise<IncomingMessage> {
+  async #open(request: KubeRequest, attempt = 0): Promise<IncomingMessage> {
     const response = await this.#connection.open(request);
     const status = response.statusCode ?? 0;
     if (status >= 200 && status < 300) return response;
     const call = `${request.method} ${request.path}`;
     const text = await readText(response, call);
+    const isThrottled = status === 429 && "x-kubernetes-pf-flowschema-uid" in response.headers;
+    const waitMsMax = isThrottled && request.method === "GET" ? THROTTLED_MS[attempt] : undefined;
+    if (waitMsMax !== undefined) {
+      await pause(this.#timers, randomInt(waitMsMax), request.signal);
+      return this.#open(request, attempt + 1);
+    }
     throw errorOfResponse(call, status, response.headers["retry-after"], text);
   }
 }

@@ -48,6 +48,7 @@ export interface WorkQueueOptions {
   readonly backoff?: BackoffRange;
 }
 
+const OVERLOAD_MS_MAX = 10_000;
 const BACKOFF: BackoffRange = { minMs: 500, maxMs: 300_000 };
 
 /** A deduplicating queue with its workers. */
@@ -160,7 +161,8 @@ export class WorkQueue {
     this.#failures.set(key, failures);
     const ownMs = backoffMs(this.#random, this.#options.backoff ?? BACKOFF, failures);
     const askedMs = error instanceof KubeError ? (error.retryAfterMs ?? 0) : 0;
-    const waitMs = Math.max(ownMs, askedMs);
+    // An overload is not this key's fault, and the server says when it has passed.
+    const waitMs = askedMs > 0 ? Math.max(askedMs, Math.min(ownMs, OVERLOAD_MS_MAX)) : ownMs;
     this.#logger.warn("Work failed", { key, failures, waitMs, error });
     this.#addAfter(key, waitMs);
   }

@@ -179,6 +179,20 @@ test("row 1: Retry-After is read from the header or the Status, up to 5 minutes"
   expect(waits).toEqual([7000, 3000, 300_000, undefined]);
 });
 
+test("a read that flow control turns away is repeated, and a write is not", async () => {
+  const { server, client, timers } = await open();
+  const headers = { "X-Kubernetes-PF-FlowSchema-UID": "a" };
+  for (const method of ["GET", "PATCH"] as const) {
+    server.next(method, (response) => response.writeHead(429, headers).end());
+  }
+  const read = failureOf(client.get(CONFIG_MAP, NAME));
+  await until(() => timers.delays().some((delayMs) => delayMs < 200));
+  timers.advance(200);
+  expect((await read).code).toBe("NOT_FOUND");
+  const write = client.apply(CONFIG_MAP, manifest({}), { fieldManager: "a" });
+  expect((await failureOf(write)).code).toBe("TOO_MANY_REQUESTS");
+});
+
 test("row 3: a call without an answer fails with TIMEOUT", async () => {
   const { server, client, timers } = await open();
   server.next("GET", () => undefined);

@@ -133,6 +133,18 @@ test("row 1: a server's Retry-After lengthens the pause", async () => {
   expect(timers.delays()).toEqual([5000]);
 });
 
+test("a lasting overload does not put a key off for minutes", async () => {
+  const { queue, runs, timers } = prepare();
+  queue.add("a");
+  for (let run = 0; run < 12; run++) {
+    await until(() => runs.length > run);
+    runs[run]?.fail(new KubeError("TOO_MANY_REQUESTS", "slower", { retryAfterMs: 1000 }));
+    await until(() => timers.delays().length === 1);
+    expect(timers.delays()[0]).toBeLessThanOrEqual(10_000);
+    timers.advance(10_000);
+  }
+});
+
 test("requeueAfterMs processes a key again after that time, unless add() does so earlier", async () => {
   const { queue, runs, timers } = prepare();
   queue.add("a");
