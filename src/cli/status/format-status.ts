@@ -27,6 +27,7 @@ export function formatStatus(status: Status, paint: Paint): string[] {
     "",
     ...formatTable(heading, rows),
     "",
+    ...formatVersions(members).map(escapeLine),
     ...details.map(escapeLine),
     ...unknown.map((gap) => paint("weak", `Unknown: ${escapeLine(gap)}`)),
     ...steps.map(
@@ -49,4 +50,18 @@ function formatRow(member: MemberStatus, paint: Paint): string[] {
     orDash(syncMeanMs, formatDuration),
     orDash(clients, formatCount),
   ];
+}
+
+function formatVersions(members: readonly MemberStatus[]): string[] {
+  const known = members.filter(({ version }) => version !== null);
+  const groups = [...Map.groupBy(known, ({ version }) => nameVersion(version ?? ""))];
+  if (groups.length < 2) return groups.map(([version]) => `Version: ${version}`);
+  const parts = groups.map(([one, some]) => `${one} on ${some.map(({ name }) => name).join(", ")}`);
+  return [`A roll is in progress: ${parts.join("; ")}`];
+}
+
+function nameVersion(text: string): string {
+  const [, own] = text.split(/-ensemble-?/u);
+  if (own === undefined) return `ZooKeeper ${text.replace(/-.*/u, "")}`;
+  return `Ensemble ${own || "up to 0.2.0"}`;
 }

@@ -8,6 +8,7 @@ import type { StagedRestore } from "../../admin/index.ts";
 import type { Clock } from "../../base/index.ts";
 import type { ServerConfig } from "../../config/index.ts";
 import type { Storage } from "../../storage/index.ts";
+import { manifest } from "../../system/installation.ts";
 import type { DataTree, WatchTable } from "../../tree/index.ts";
 import type { QuorumConfig, ServerSpec } from "../../wire/index.ts";
 import type { Learner } from "../../zab/index.ts";
@@ -33,7 +34,7 @@ import type { Traffic } from "../traffic/index.ts";
 import type { Double } from "./java-text.ts";
 
 /** The version that `srvr` and similar commands report; tools parse the number in front. */
-export const VERSION_TEXT = "3.9.5-ensemble, built on 2026-11-21 00:00 UTC";
+export const VERSION_TEXT = `3.9.5-ensemble-${manifest.version}, built on 2026-11-21 00:00 UTC`;
 
 /** ZooKeeper's names for the mode of a server. */
 export type ServerMode = "standalone" | "leader" | "follower" | "observer" | "read-only";

@@ -6,6 +6,7 @@
 import { PerformanceObserver, constants, type PerformanceEntry } from "node:perf_hooks";
 import { getHeapStatistics } from "node:v8";
 import { Counter, Gauge, type Registry } from "prom-client";
+import { manifest } from "../../system/installation.ts";
 
 /** An entry of type `gc`; the declared types of Node.js lack its `detail`. */
 type CollectionEntry = PerformanceEntry & { readonly detail?: { readonly kind: number } };
@@ -13,6 +14,12 @@ type CollectionEntry = PerformanceEntry & { readonly detail?: { readonly kind: n
 export function registerRuntimeMetrics(registry: Registry): void {
   registerMemory(registry);
   const registers = [registry];
+  new Gauge({
+    name: "ensemble_build_info",
+    help: "The version of Ensemble",
+    labelNames: ["version"],
+    registers,
+  }).set({ version: manifest.version }, 1);
   new Gauge({
     name: "jvm_info",
     help: "The runtime: Node.js and its engine",

@@ -47,7 +47,7 @@ async function askAll(
   const { address, local, placement } = target;
   const { access, checks } = options;
   const { mode, causes, ensembleId } = report;
-  const isEnsemble = report.hasDetails || report.version?.endsWith("-ensemble") === true;
+  const isEnsemble = report.hasDetails || report.version?.includes("-ensemble") === true;
   const reported = await identifyServer(address, access);
   const id = mode === "standalone" ? null : (reported.id ?? target.id);
   const inside = isEnsemble
