@@ -63,10 +63,12 @@ jobs:
         run: |
           version=${GITHUB_REF_NAME#v}
           skopeo login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
-          skopeo copy --preserve-digests "oci-archive:release/ensemble-image-$version.tar" \
-            "docker://ghcr.io/${GITHUB_REPOSITORY,,}:$version"
+          for tag in "$version" "$version-root"; do
+            skopeo copy --preserve-digests "oci-archive:release/ensemble-image-$tag.tar" \
+              "docker://ghcr.io/${GITHUB_REPOSITORY,,}:$tag"
+          done
       - name: Draft the release
         run: |
-          changes=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/$GITHUB_REF_NAME/CHANGELOG.md
+          changes=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/$GITHUB_REF_NAME/docs/changelog.md
           gh release create "$GITHUB_REF_NAME" release/* --draft --verify-tag \
             --title "Ensemble ${GITHUB_REF_NAME#v}" --notes "Upgrade steps and changes: $changes"

@@ -1,6 +1,9 @@
 /** The options for the bundles of the program, in the package and in the single file. */
 import type { BuildOptions, Plugin } from "rolldown";
 
+/** `src/server/tls/libraries.ts` requires these while it runs, which a bundler cannot follow. */
+export const REQUIRED_PACKAGES = ["jks-js", "node-forge"];
+
 /**
  * A part that imported a program would wait for that program's end. That happens when a module is
  * imported both at the start and on demand.

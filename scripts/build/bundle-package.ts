@@ -1,6 +1,7 @@
 /** Bundles the code of the package: the library, and the programs. */
 import { join } from "node:path";
 import { build, type Plugin } from "rolldown";
+import { minifySync } from "rolldown/utils";
 import { manifest } from "../../src/system/installation.ts";
 import { programOptions } from "./bundle-options.ts";
 
@@ -24,9 +25,20 @@ const refusePackages: Plugin = {
   },
 };
 
+/** Our own parts stay as they are, so that their stacks can be read. */
+const shrinkPackages: Plugin = {
+  name: "shrink-packages",
+  renderChunk(code, { fileName, moduleIds }) {
+    const foreign = moduleIds.filter((id) => id.includes("/node_modules/"));
+    if (foreign.length <= moduleIds.length / 2) return null;
+    const mangle = { keepNames: { function: true, class: true } };
+    return minifySync(fileName, code, { module: true, compress: false, mangle }).code;
+  },
+};
+
 export async function bundlePackage(dist: string): Promise<void> {
   await bundleLibrary(LIBRARY_ENTRIES, dist);
-  await bundlePrograms(join(dist, "main"));
+  await bundlePrograms(join(dist, "main"), { hasPackages: false });
 }
 
 /** Writes each entry as an ES module and for CommonJS. The entries share their classes. */
@@ -56,14 +68,22 @@ export async function bundleLibrary(entries: readonly string[], dist: string): P
 }
 
 /**
- * A server loads a few files instead of 600, and none of the other commands' code. Packages stay
- * outside, so that users can audit and update them.
+ * A server loads a few files instead of 600, and none of the other commands' code. Returns the files
+ * that were bundled.
  */
-async function bundlePrograms(dir: string): Promise<void> {
+export async function bundlePrograms(
+  dir: string,
+  { hasPackages }: { readonly hasPackages: boolean },
+): Promise<string[]> {
   const testing = ["./src/main/testing-supervisor.ts", "./src/main/testing-server.ts"];
   const output = { dir, chunkFileNames: "[name].chunk.js", comments: false };
   const input = [...programOptions.input, ...testing];
-  await build({ ...programOptions, input, external: PACKAGES, output });
+  const plugins = [...programOptions.plugins, shrinkPackages];
+  // Rolldown's own pass would print the shrunk parts at length again.
+  const options = hasPackages
+    ? { plugins, output: { ...output, minify: false } }
+    : { external: PACKAGES, output };
+  const built = await build({ ...programOptions, input, ...options });
   // These check the version of Node.js before they load the command, so they share nothing with it.
   const keepApart: Plugin = {
     name: "keep-apart",
@@ -75,4 +95,5 @@ async function bundlePrograms(dir: string): Promise<void> {
   for (const starter of ["start", "kubectl-ensemble"]) {
     await build({ input: `./src/main/${starter}.ts`, platform, plugins: [keepApart], output });
   }
+  return built.output.flatMap((file) => (file.type === "chunk" ? file.moduleIds : []));
 }

@@ -11,12 +11,10 @@ import { build, type BuildOptions, type OutputChunk, type Plugin } from "rolldow
 import { readManual } from "../../src/cli/docs/read-manual.ts";
 import { manifest, quickstartFile } from "../../src/system/installation.ts";
 import { buildPage } from "./build-page.ts";
-import { programOptions, refuseImportedPrograms } from "./bundle-options.ts";
+import { REQUIRED_PACKAGES, programOptions, refuseImportedPrograms } from "./bundle-options.ts";
 import { formatNotices } from "./single/notices.ts";
 
 const SHEBANG = "#!/usr/bin/env -S node --max-semi-space-size=8";
-/** `src/server/tls/libraries.ts` requires these while it runs, which a bundler cannot follow. */
-const REQUIRED_PACKAGES = ["jks-js", "node-forge"];
 /** The highest quality saves another tenth, and takes ten times as long. */
 const COMPRESSION = { params: { [constants.BROTLI_PARAM_QUALITY]: 9 } };
 

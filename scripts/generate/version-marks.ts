@@ -27,13 +27,15 @@ const MARKS = [
   // The README, and the output of `kubectl ensemble status`
   String.raw`\bState: `,
   String.raw`\bmembers have version `,
+  String.raw`^Version: Ensemble `,
 ];
 
 const MARKED = new RegExp(`(?<=${MARKS.join("|")})${NUMBER}`, "gmu");
 
 /** Returns the files that may repeat the version. */
 export function findMarkedFiles(): string[] {
-  return globSync(FILES).sort();
+  // The changelog speaks of former versions.
+  return globSync(FILES, { exclude: ["docs/changelog.md"] }).sort();
 }
 
 /** Returns the files that have another version after a mark. */

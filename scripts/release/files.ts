@@ -10,6 +10,9 @@ const { version } = manifest;
 /** They share one folder, because forges keep a release's files in a flat list. */
 export const FILES = {
   image: `ensemble-image-${version}.tar`,
+  rootImage: `ensemble-image-${version}-root.tar`,
+  compose: "compose.yaml",
+  changelog: "CHANGELOG.md",
   operatorChart: `ensemble-operator-chart-${version}.tgz`,
   ensembleChart: `ensemble-chart-${version}.tgz`,
   install: "install.yaml",

@@ -22,6 +22,13 @@ export interface ImageFacts {
   readonly healthcheck: object;
 }
 
+/** Podman 4 reads a health check only from an image with Docker's media types. */
+const TYPES = {
+  manifest: "application/vnd.docker.distribution.manifest.v2+json",
+  config: "application/vnd.docker.container.image.v1+json",
+  layer: "application/vnd.docker.image.rootfs.diff.tar.gzip",
+};
+
 const pathOf = ({ digest }: Descriptor): string => `blobs/${digest.replace(":", "/")}`;
 
 /** Adds the health check, the name, and the list that older versions of `docker load` read. */
@@ -42,7 +49,6 @@ export function completeLayout(layout: string, { repository, tag, healthcheck }:
   const entry = assertDefined(index.manifests[0], "Expected an image in the layout");
   const manifest = read(pathOf(entry)) as ImageManifest;
   const settings = read(pathOf(manifest.config)) as { config: object };
-  // The OCI specification reserves this field for Docker's meaning.
   const config = replace(manifest.config, {
     ...settings,
     config: { ...settings.config, Healthcheck: healthcheck },
@@ -52,10 +58,14 @@ export function completeLayout(layout: string, { repository, tag, healthcheck }:
     "io.containerd.image.name": name,
     "org.opencontainers.image.ref.name": name,
   };
-  write("index.json", {
-    ...index,
-    manifests: [{ ...replace(entry, { ...manifest, config }), annotations }],
+  const mediaType = TYPES.manifest;
+  const typed = replace(entry, {
+    schemaVersion: 2,
+    mediaType,
+    config: { ...config, mediaType: TYPES.config },
+    layers: manifest.layers.map((layer) => ({ ...layer, mediaType: TYPES.layer })),
   });
+  write("index.json", { ...index, manifests: [{ ...typed, mediaType, annotations }] });
   const layers = manifest.layers.map(pathOf);
   write("manifest.json", [
     { Config: pathOf(config), RepoTags: [`${repository}:${tag}`], Layers: layers },

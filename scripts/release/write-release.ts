@@ -67,13 +67,18 @@ async function writeImage(job: Job): Promise<void> {
     ([name, value]) => `--label=org.opencontainers.image.${name}=${value}`,
   );
   await run(job, "unshare", ...APART, "scripts/image/build-fresh.sh", ".", work, ...labels);
-  const built = JSON.parse(readFileSync(join(work, "image.json"), "utf8")) as {
-    Docker: { config: { Healthcheck?: object } };
-  };
-  const healthcheck = assertDefined(built.Docker.config.Healthcheck, "Expected a HEALTHCHECK");
-  const layout = join(work, "layout");
-  completeLayout(layout, { repository: job.repository, tag: version, healthcheck });
-  await pack(job, FILES.image, layout, ...readdirSync(layout));
+  for (const [stage, tag, file] of [
+    ["image", version, FILES.image],
+    ["root", `${version}-root`, FILES.rootImage],
+  ] as const) {
+    const built = JSON.parse(readFileSync(join(work, `${stage}.json`), "utf8")) as {
+      Docker: { config: { Healthcheck?: object } };
+    };
+    const healthcheck = assertDefined(built.Docker.config.Healthcheck, "Expected a HEALTHCHECK");
+    const layout = join(work, `${stage}-layout`);
+    completeLayout(layout, { repository: job.repository, tag, healthcheck });
+    await pack(job, file, layout, ...readdirSync(layout));
+  }
   console.log("Built the image");
 }
 
@@ -81,7 +86,8 @@ async function writePackages(job: Job): Promise<void> {
   const [sources, client] = [sourcesOf(job), join(job.work, "client")];
   const take = (file: string, name: string): void => copyFileSync(file, join(job.draft, name));
   await run(job, "npm", "ci", "--include=dev", "--no-audit", "--no-fund");
-  await run(job, "npm", "pack", "--pack-destination", job.draft);
+  await run(job, "npm", "run", "build");
+  await run(job, "node", "scripts/build/pack-bundled.ts", job.draft);
   await run(job, "npm", "run", "pack:client", "--", client);
   take(join(client, FILES.client), FILES.client);
   await run(job, "npm", "run", "sbom");
@@ -96,5 +102,7 @@ async function writePackages(job: Job): Promise<void> {
   await pack(job, FILES.operatorChart, "charts", "ensemble-operator");
   await pack(job, FILES.ensembleChart, "charts", "ensemble");
   take(join(sources, "manifests/install.yaml"), FILES.install);
+  take(join(sources, "manifests/machines/compose.yaml"), FILES.compose);
+  take(join(sources, "docs/changelog.md"), FILES.changelog);
   console.log("Built the packages, the single file and the charts");
 }

@@ -127,7 +127,13 @@ test.each([
   completeLayout(layout, { repository, tag: "1", healthcheck: { Test: ["CMD", "a"] } });
 
   const config = describeBlob({ config: { User: "1", Healthcheck: { Test: ["CMD", "a"] } } });
-  const image = describeBlob({ config, layers });
+  const docker = "application/vnd.docker";
+  const image = describeBlob({
+    schemaVersion: 2,
+    mediaType: `${docker}.distribution.manifest.v2+json`,
+    config: { ...config, mediaType: `${docker}.container.image.v1+json` },
+    layers: [{ ...layers[0], mediaType: `${docker}.image.rootfs.diff.tar.gzip` }],
+  });
   const annotations = { "io.containerd.image.name": name };
   expect(read("index.json")).toMatchObject({ manifests: [{ ...image, annotations }] });
   const names = [config, image, ...layers].map(({ digest }) => digest.slice(7));

@@ -13,7 +13,7 @@ const { version } = manifest;
 const read = (file: string): string => readFileSync(file, "utf8");
 
 /** These tell what a version changed, or have the versions of other programs. */
-const EXEMPT = /^CHANGELOG\.md$|\/upgrades?\.md$|^test\/fixtures\/|\/go\.(?:mod|sum)$|\.png$/u;
+const EXEMPT = /\/(?:changelog|upgrades?)\.md$|^test\/fixtures\/|\/go\.(?:mod|sum)$|\.png$/u;
 
 test.each([
   [
@@ -33,7 +33,7 @@ test.each([
 
 test("the lock file, the changelog, the charts, the manifests and the pages have the version", () => {
   expect([lock.version, lock.packages[""].version]).toEqual([version, version]);
-  expect(/^## (\d\S*)/mu.exec(read("CHANGELOG.md"))?.[1]).toBe(version);
+  expect(/^## (\d\S*)/mu.exec(read("docs/changelog.md"))?.[1]).toBe(version);
   expect(findStaleFiles(version), "run 'npm run generate'").toEqual([]);
 });
 

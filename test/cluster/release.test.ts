@@ -105,8 +105,10 @@ test("the checksums cover every file, and the SBOM has the version", async () =>
   });
 });
 
-test("the package runs servers, and its library takes a lock", async () => {
-  const project = await install(pathOf("package"));
+test("the package is small, needs no registry, runs servers, and takes a lock", async () => {
+  const project = await install(pathOf("package"), "--offline", "--cache", temporaryFolder());
+  const { stdout } = await runCommand("du", ["--summarize", "--bytes", project]);
+  expect(Number.parseInt(stdout, 10)).toBeLessThan(15e6);
   await expectLock(join(project, "node_modules/.bin/ensemble"), "ensemble", project);
 });
 

@@ -36,7 +36,7 @@ test("no page of the manual has a word that is taken for HTML", () => {
 });
 
 test("the pages that sources, charts, manifests and other pages name exist", () => {
-  const named = files.filter((file) => !file.endsWith(".png") && file !== "CHANGELOG.md");
+  const named = files.filter((file) => !file.endsWith(".png") && file !== "docs/changelog.md");
   const links = named.flatMap((file) => findMentions(file, textOf(file)));
   expect(links.length).toBeGreaterThan(50);
   expect(findBroken(links, read)).toEqual([]);

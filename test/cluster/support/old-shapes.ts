@@ -1,16 +1,11 @@
 /** ZooKeeper servers named `zk` in three set-ups, for the image in `../zookeeper`. */
-import { dirname, join } from "node:path";
+import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
 import { installApacheZooKeeper } from "../../support/installs/apache-zookeeper.ts";
-import { cachedPath, installOnce } from "../../support/installs/cache.ts";
+import { installJavaRuntime } from "../../support/installs/java-runtime.ts";
 import { buildImage } from "./images.ts";
-import { must } from "./kubectl.ts";
 
 export const OLD_IMAGE = "zookeeper:old";
-
-const JAVA_MODULES =
-  "java.desktop,java.logging,java.naming,java.security.jgss,java.security.sasl,java.sql," +
-  "jdk.management,jdk.unsupported";
 
 const LABELS = { app: "zk" };
 const PORTS = { client: 2181, follower: 2888, election: 3888 };
@@ -18,14 +13,7 @@ const PORTS = { client: 2181, follower: 2888, election: 3888 };
 export async function buildOldImage(): Promise<void> {
   const { folder: current } = await installApacheZooKeeper("3.9");
   const { folder: older } = await installApacheZooKeeper("3.7");
-  await installOnce("java-runtime", async (folder) => {
-    await must("jlink", ["--add-modules", JAVA_MODULES, "--output", join(folder, "java")]);
-  });
-  const contexts = Object.entries({
-    java: join(cachedPath("java-runtime"), "java"),
-    current,
-    older,
-  });
+  const contexts = Object.entries({ java: await installJavaRuntime(), current, older });
   const recipe = dirname(fileURLToPath(new URL("../zookeeper/Dockerfile", import.meta.url)));
   await buildImage(recipe, OLD_IMAGE, ...contexts.map((one) => `--build-context=${one.join("=")}`));
 }

@@ -1,0 +1,53 @@
+/**
+ * Writes the package of a release to the folder that the argument names. It is that of `npm pack`,
+ * but has all its dependencies inside. So it installs what was tested, and needs no registry.
+ */
+import { execFileSync } from "node:child_process";
+import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join, resolve } from "node:path";
+import main from "../../package.json" with { type: "json" };
+import { REQUIRED_PACKAGES } from "./bundle-options.ts";
+import { bundlePrograms } from "./bundle-package.ts";
+import { formatNotices } from "./single/notices.ts";
+
+interface Installed {
+  readonly version: string;
+  readonly dependencies?: Readonly<Record<string, string>>;
+}
+
+const readInstalled = (name: string): Installed =>
+  JSON.parse(readFileSync(`node_modules/${name}/package.json`, "utf8")) as Installed;
+
+const [target] = process.argv.slice(2);
+if (target === undefined) throw new Error("Expected the folder to write to");
+
+const work = mkdtempSync(join(tmpdir(), "ensemble-package-"));
+try {
+  const [name, staged] = [`${main.name}-${main.version}.tgz`, join(work, "package")];
+  // The caller has built `dist`.
+  execFileSync("npm", ["pack", "--ignore-scripts", "--loglevel=error", "--pack-destination", work]);
+  execFileSync("tar", ["-xf", name], { cwd: work });
+  rmSync(join(staged, "dist/main"), { recursive: true });
+  const sources = await bundlePrograms(join(staged, "dist/main"), { hasPackages: true });
+  writeFileSync(join(staged, "NOTICES"), formatNotices(sources).replaceAll(/^\/\/ ?/gmu, ""));
+
+  // These stay packages, because TypeScript or `require` looks for them by name.
+  const kept = [...REQUIRED_PACKAGES, "@types/node"];
+  const all = new Set(kept);
+  for (const one of all) {
+    cpSync(`node_modules/${one}`, join(staged, "node_modules", one), {
+      recursive: true,
+      filter: (file) => !/\.map$|\/node-forge\/(?:dist|flash)$/u.test(file),
+    });
+    for (const needed of Object.keys(readInstalled(one).dependencies ?? {})) all.add(needed);
+  }
+  const dependencies = Object.fromEntries(kept.map((one) => [one, readInstalled(one).version]));
+  const without = { scripts: undefined, devDependencies: undefined, allowScripts: undefined };
+  const manifest = { ...main, ...without, dependencies, bundleDependencies: kept };
+  writeFileSync(join(staged, "package.json"), `${JSON.stringify(manifest, null, 2)}\n`);
+  const flags = ["--sort=name", "--owner=0", "--group=0", "--numeric-owner"];
+  execFileSync("tar", ["-czf", resolve(target, name), ...flags, "package"], { cwd: work });
+} finally {
+  rmSync(work, { recursive: true });
+}
