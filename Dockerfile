@@ -1,5 +1,6 @@
 # The image of Ensemble: one program for servers, operator and command line.
 #   docker build -t ensemble:0.3.0 .
+#   docker build -t ensemble:0.3.0-root --target root .
 # The base gives Debian and the user `node`; the runtime itself is the one of package-lock.json,
 # so that the image runs on exactly the Node.js that the tests ran on.
 ARG BASE_IMAGE=official
@@ -25,10 +26,10 @@ RUN npm ci --omit=dev --omit=optional --no-audit --no-fund \
   && find node_modules -type d -empty -delete
 
 FROM ${BASE_IMAGE} AS system
-# nc and openssl are for the health checks that people have written for ZooKeeper's images.
+# These programs are for the health checks that people have written for ZooKeeper's images.
 # Node.js has its own certificate authorities; those of the base may be the builder's.
 RUN apt-get update -qq \
-  && apt-get install -y -qq --no-install-recommends netcat-openbsd openssl \
+  && apt-get install -y -qq --no-install-recommends curl netcat-openbsd openssl wget \
   && apt-get purge -y -qq ca-certificates \
   && rm -rf /var/lib/apt/lists/* /var/cache/apt/* /var/cache/debconf/*-old /var/lib/dpkg/*-old \
     /var/log/apt/* /var/log/dpkg.log /etc/ssl/certs/* /opt/yarn* /usr/local/bin/* \
@@ -36,23 +37,37 @@ RUN apt-get update -qq \
 COPY bin /tmp/bin
 RUN ln -s /opt/ensemble/dist/main/ensemble.js /usr/local/bin/ensemble \
   && /tmp/bin/image/install.sh \
-  && rm -r /tmp/bin
+  && rm -r /tmp/bin \
+  && for name in zookeeper appuser; do \
+    echo "$name:x:1000:1000::/home/node:/bin/bash" >>/etc/passwd; echo "$name:x:1000:" >>/etc/group; done
 
 # A copy, because the layers of the base would keep what the stage above has removed.
-FROM scratch
+FROM scratch AS image
 COPY --from=system / /
 COPY --from=build /build/node_modules/node/bin/node /usr/local/bin/node
 COPY --from=build /build/node_modules/node/node_modules/node-linux-*/LICENSE /usr/local/share/doc/node/
 WORKDIR /opt/ensemble
-ENV NODE_ENV=production PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
+ENV NODE_ENV=production ENSEMBLE_IN_IMAGE=true \
+  PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 COPY --from=packages /build/node_modules ./node_modules
 COPY package.json LICENSE ./
 COPY --from=build /build/dist ./dist
 COPY docs ./docs
 # A number, not a name: Kubernetes checks `runAsNonRoot` without looking into the image.
 USER 1000:1000
+# Compose hands a container's unnamed volumes only to an image that declares them too.
+VOLUME ["/data", "/datalog", "/logs"]
 EXPOSE 2181 2888 3888 7000 8080
 HEALTHCHECK --interval=10s --timeout=10s --start-period=60s CMD ["ensemble-healthcheck"]
 # Runs `ensemble` with the arguments, unless they name a shell or a script. See docs/operate/image.md.
 ENTRYPOINT ["ensemble-entrypoint"]
 CMD ["container"]
+
+# Replaces any of the three images. The plain tag cannot: Kubernetes refuses root under
+# `runAsNonRoot`, and these volumes would hide the data of a 0.2.0 that had /var/lib/zookeeper mounted.
+FROM image AS root
+USER 0:0
+ENV ENSEMBLE_DROP_ROOT=true
+VOLUME ["/var/lib/zookeeper/data", "/var/lib/zookeeper/log", "/etc/zookeeper/secrets"]
+
+FROM image

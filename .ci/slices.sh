@@ -50,6 +50,7 @@ slice compat-security "${vitest[@]}" \
 slice compat-backups "${vitest[@]}" test/compat/{backup*,mirror,past-server,restore*,subtree}.test.ts
 slice compat-tools "${vitest[@]}" test/compat/{admin-server,console-*,doctor,figures,four-letter-words}.test.ts \
   test/compat/{inspect,java-cli,rebalance,shell,status,telegraf}.test.ts
+slice compose "${vitest[@]}" test/compat/containers/compose.test.ts
 slice gitops "${vitest[@]}" test/compat/gitops.test.ts
 slice alerts "${vitest[@]}" test/compat/alerts/*.test.ts
 slice zookeeper "${vitest[@]}" test/compat/zookeeper-tests.test.ts

@@ -11,4 +11,4 @@ info() { echo "INFO $*" >&2; }
 warn() { echo "WARN $*" >&2; }
 error() { echo "ERROR $*" >&2; }
 debug() { [ "${BITNAMI_DEBUG:-false}" != true ] || echo "DEBUG $*" >&2; }
-zookeeper_healthcheck() { ensemble container --like bitnami --health running; }
+zookeeper_healthcheck() { "${ENSEMBLE_ROOT:-}/opt/bitnami/scripts/zookeeper/healthcheck.sh"; }

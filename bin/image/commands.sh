@@ -15,30 +15,97 @@ runs_other_command() {
   return 1
 }
 
+has_config() {
+  for one in "${ZOO_CONF_DIR:-$root/conf}/zoo.cfg" "$root/opt/bitnami/zookeeper/conf/zoo.cfg" \
+    "$root/etc/kafka/zookeeper.properties" "$root"/tmp/ensemble-*/* "$root"/dev/shm/ensemble-*/*; do
+    [ ! -f "$one" ] || return 0
+  done
+  return 1
+}
+
+# mode_at HOST PORT: prints the mode of a server that serves, and fails unless a server answers.
+mode_at() {
+  # shellcheck disable=SC2016
+  answer=$(timeout 10 bash -c 'exec <>"/dev/tcp/$0/$1"; echo srvr >&0; exec cat' "$1" "$2" 2>/dev/null)
+  case $answer in
+    *'Mode: '*) answer=${answer#*Mode: } && echo "${answer%%[!a-z-]*}" ;;
+    *) [ -n "$answer" ] ;;
+  esac
+}
+
+# Reads where this container's server listens. It leaves no note if it needs TLS.
+read_port() {
+  for note in "$root/tmp/ensemble-port" "$root/dev/shm/ensemble-port"; do
+    [ -r "$note" ] && read -r host port file <"$note" && return
+  done
+  return 1
+}
+
+# health STATE [OPTION...]: like 'ensemble container --health STATE', but without Node.js.
+health() {
+  read_port || {
+    ensemble container --health "$@"
+    return
+  }
+  if ! mode=$(mode_at "$host" "$port"); then
+    echo "Cannot ask $host:$port: no server answers" >&2
+    return 1
+  fi
+  if [ -n "$mode" ]; then
+    echo "$host:$port serves: $mode"
+  else
+    echo "$host:$port runs, but does not serve"
+    [ "$1" = running ]
+  fi
+}
+
+# Like 'ensemble zk-server status'.
+status() {
+  echo "Using config: $file" >&2
+  echo "Client port found: $port. Client address: $host. Client SSL: false."
+  mode=$(mode_at "$host" "$port")
+  [ -z "$mode" ] || exec echo "Mode: $mode"
+  echo "Error contacting service. It is probably not running."
+  exit 1
+}
+
+# zk_ready HOST:PORT[,HOST:PORT...] SECONDS: waits until one of the servers serves.
+zk_ready() {
+  end=$(($(date +%s) + $2))
+  while :; do
+    for server in $(echo "${1%%/*}" | tr , ' '); do
+      case $server in *:*[0-9]) ;; *) server=$server:2181 ;; esac
+      [ -z "$(mode_at "$(echo "${server%:*}" | tr -d '[]')" "${server##*:}")" ] || return 0
+    done
+    [ "$(date +%s)" -lt $end ] || break
+    sleep 0.5
+  done
+  echo "No server of $1 serves after $2 s" >&2
+  return 1
+}
+
 case ${0##*/} in
   ensemble-entrypoint)
     # Other images take a program as their arguments. No command of Ensemble has such a name.
     case ${1-} in
       '') exec ensemble container ;;
-      */* | *.sh | sh | bash | env | sleep | nc | ensemble | zookeeper-shell) exec "$@" ;;
+      */* | *.sh | sh | bash | env | sleep | nc | curl | wget | cub | ensemble | zookeeper-shell) exec "$@" ;;
       *) exec ensemble "$@" ;;
     esac
     ;;
   ensemble-healthcheck)
-    said=$(ensemble container --health serving 2>&1)
-    code=$?
-    # 3: no server was set up. Docker knows no answer for "does not apply", and ends sick tasks.
-    if [ $code = 3 ] && runs_other_command; then
+    # Docker knows no answer for "does not apply", and ends sick tasks.
+    if ! read_port && ! has_config && runs_other_command; then
       echo "Not checked: this container does not run 'ensemble container'"
       exit 0
     fi
-    echo "$said"
-    [ $code = 0 ]
+    health "${1:-serving}" 2>&1 || exit 1
     ;;
 
   zkServer.sh)
     conf=${ZOO_CONF_DIR:-$root/conf}
     if [ $# = 1 ] && [ "${ZOOCFGDIR:-$conf}" = "$conf" ]; then
+      [ "$1" = status ] && read_port && status
       case $1 in
         start-foreground) exec ensemble container ;;
         start | restart) ensemble container --prepare && exec ensemble zk-server "$1" || exit 1 ;;
@@ -71,11 +138,19 @@ case ${0##*/} in
   setup.sh) exec ensemble container --like bitnami --prepare ;;
   run.sh) exec ensemble container --like bitnami ;;
   # The chart's liveness probe is this one too, so it must not need a quorum.
-  healthcheck.sh) exec ensemble container --like bitnami --health running ;;
+  healthcheck.sh) health running --like bitnami ;;
 
   # confluentinc/cp-zookeeper
   configure | ensure) exec ensemble container --like confluent --prepare ;;
   run | launch) exec ensemble container --like confluent ;;
+  cub)
+    case $#:${1-}:${3-} in
+      3:zk-ready:*[!0-9]*) ;;
+      3:zk-ready:?*) zk_ready "$2" "$3" && exit 0 || exit 1 ;;
+    esac
+    echo "cub: expected 'zk-ready HOST:PORT SECONDS', the only check that this image has" >&2
+    exit 2
+    ;;
   zookeeper-shell) exec ensemble shell -server "$@" ;;
 
   *)

@@ -19,7 +19,7 @@ link() {
   for name; do ln -s "$own/$file" "$folder/$name"; done
 }
 
-link commands.sh /usr/local/bin ensemble-entrypoint ensemble-healthcheck zkServer.sh zkCli.sh
+link commands.sh /usr/local/bin ensemble-entrypoint ensemble-healthcheck zkServer.sh zkCli.sh cub
 link commands.sh /usr/bin zookeeper-shell
 # For bin/zkServer.sh from the working folder.
 link commands.sh /opt/ensemble/bin zkServer.sh zkCli.sh
@@ -36,9 +36,9 @@ link commands.sh /etc/confluent/docker configure ensure launch run
 
 # A new volume takes its owner and its mode from the folder that it is mounted on. Any user id
 # must be able to write there.
-for folder in /conf /data /datalog /logs \
+for folder in /backups /conf /data /datalog /logs \
   /bitnami/zookeeper /bitnami/zookeeper/data /opt/bitnami/zookeeper/conf \
-  /opt/bitnami/zookeeper/logs /etc/kafka /var/lib/zookeeper /var/lib/zookeeper/data \
+  /opt/bitnami/zookeeper/logs /etc/kafka /etc/zookeeper/secrets /var/lib/zookeeper /var/lib/zookeeper/data \
   /var/lib/zookeeper/log; do
   install -d -m 777 "$root$folder"
   [ "$(id -u)" != 0 ] || chown 1000:1000 "$root$folder"

@@ -1,53 +1,68 @@
-# Three servers on one machine. Build the image first; see docs/operate/image.md.
-#   docker compose up --wait
+# Three servers and an archiver on one machine. See docs/operate/compose.md.
+#   echo "ENSEMBLE_ID=$(uuidgen)" >.env      # once, for a new ensemble
+#   docker compose up --detach
 # Clients connect to 127.0.0.1:2181,127.0.0.1:2182,127.0.0.1:2183.
 name: ensemble
 
+x-server: &server
+  image: ensemble:0.3.0
+  restart: unless-stopped
+  depends_on:
+    first-start:
+      condition: service_completed_successfully
+
+x-settings: &settings
+  ZOO_SERVERS: >-
+    server.1=zk1:2888:3888;2181
+    server.2=zk2:2888:3888;2181
+    server.3=zk3:2888:3888;2181
+  ZOO_AUTOPURGE_PURGEINTERVAL: "1"
+  ZOO_4LW_COMMANDS_WHITELIST: conf,cons,mntr,ruok,srvr
+  ZOO_CFG_EXTRA: >-
+    ensemble.bootstrap=explicit
+    ensemble.id=${ENSEMBLE_ID:-}
+    metricsProvider.className=org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider
+
 services:
   zk1:
-    image: ensemble:0.3.0
-    restart: unless-stopped
-    ports:
-      - "127.0.0.1:2181:2181"
-    environment:
-      ZOO_MY_ID: "1"
-      ZOO_SERVERS: &servers >-
-        server.1=zk1:2888:3888;2181
-        server.2=zk2:2888:3888;2181
-        server.3=zk3:2888:3888;2181
-      ZOO_AUTOPURGE_PURGEINTERVAL: "1"
-      ZOO_4LW_COMMANDS_WHITELIST: conf,mntr,ruok,srvr
-    volumes:
-      - data1:/data
-      - datalog1:/datalog
+    <<: *server
+    environment: { <<: *settings, ZOO_MY_ID: "1" }
+    ports: ["127.0.0.1:2181:2181"]
+    volumes: ["data1:/data", "datalog1:/datalog", "backups:/backups:ro"]
 
   zk2:
-    image: ensemble:0.3.0
-    restart: unless-stopped
-    ports:
-      - "127.0.0.1:2182:2181"
-    environment:
-      ZOO_MY_ID: "2"
-      ZOO_SERVERS: *servers
-      ZOO_AUTOPURGE_PURGEINTERVAL: "1"
-      ZOO_4LW_COMMANDS_WHITELIST: conf,mntr,ruok,srvr
-    volumes:
-      - data2:/data
-      - datalog2:/datalog
+    <<: *server
+    environment: { <<: *settings, ZOO_MY_ID: "2" }
+    ports: ["127.0.0.1:2182:2181"]
+    volumes: ["data2:/data", "datalog2:/datalog", "backups:/backups:ro"]
 
   zk3:
+    <<: *server
+    environment: { <<: *settings, ZOO_MY_ID: "3" }
+    ports: ["127.0.0.1:2183:2181"]
+    volumes: ["data3:/data", "datalog3:/datalog", "backups:/backups:ro"]
+
+  # Keep the archive on another machine too, for example with s3://bucket/prefix.
+  archiver:
+    <<: *server
+    command: backup archive /backups -s zk1,zk2,zk3 --keep 7d --health-port 8090
+    healthcheck:
+      test: ["CMD", "curl", "--fail", "--silent", "http://localhost:8090/readyz"]
+    volumes: ["backups:/backups"]
+
+  # Lets the servers form an ensemble, but only if there is no data and no backup at all.
+  first-start:
     image: ensemble:0.3.0
-    restart: unless-stopped
-    ports:
-      - "127.0.0.1:2183:2181"
-    environment:
-      ZOO_MY_ID: "3"
-      ZOO_SERVERS: *servers
-      ZOO_AUTOPURGE_PURGEINTERVAL: "1"
-      ZOO_4LW_COMMANDS_WHITELIST: conf,mntr,ruok,srvr
-    volumes:
-      - data3:/data
-      - datalog3:/datalog
+    user: "0"
+    command:
+      - sh
+      - -ec
+      - |
+        if [ -z "$$(find /members /backups -type f)" ]; then
+          for data in /members/*; do install -o 1000 -m 644 /dev/null $$data/initialize; done
+        fi
+        chown 1000:1000 /members/*
+    volumes: ["data1:/members/1", "data2:/members/2", "data3:/members/3", "backups:/backups"]
 
 volumes:
   data1:
@@ -56,3 +71,4 @@ volumes:
   datalog2:
   data3:
   datalog3:
+  backups:

@@ -3,7 +3,7 @@
  * because many set-ups have variables of several images, and only one of them has the data.
  */
 import { existsSync } from "node:fs";
-import { join, resolve } from "node:path";
+import { basename, dirname, join, resolve } from "node:path";
 import { EnsembleError } from "../base/index.ts";
 import { VERSION_FOLDER } from "../storage/index.ts";
 import { readTextIfExists } from "../system/files/index.ts";
@@ -12,8 +12,9 @@ import { bitnami } from "./bitnami.ts";
 import { confluent } from "./confluent.ts";
 import type { ImageVariables } from "./draft.ts";
 import { imageVariables } from "./image-variables.ts";
-import type { Image, ImageName, Places } from "./image.ts";
+import { IMAGE_NAMES, type Image, type ImageName, type Places } from "./image.ts";
 import { official } from "./official.ts";
+import { findRunFolder, whyUnwritable } from "./run-folder.ts";
 
 export interface ImageChoice {
   readonly like?: ImageName | undefined;
@@ -47,11 +48,12 @@ export function chooseImage(env: Environment, { like, root }: ImageChoice): Chos
     ({ image }) => image.name === like,
     ({ file }) => existsSync(file),
     hasData,
-    ({ dataDir }) => isOnVolume(dataDir, root) === true,
+    ({ dataDir }) => storageOf(dataDir, root) === "volume",
     ({ image }) => [...variables].some(([name, value]) => image.sign.test(`${name}=${value}`)),
   ];
   let left = IMAGES.map((image) => {
-    return { image, variables, ...image.placesOf(variables, root) };
+    const { file, dataDir } = image.placesOf(variables, root);
+    return { image, variables, file: writablePlaceOf(file, image, root), dataDir };
   });
   for (const hasSign of signs) {
     if (left.some(hasSign)) left = left.filter(hasSign);
@@ -63,9 +65,33 @@ export function chooseImage(env: Environment, { like, root }: ImageChoice): Chos
   throw new EnsembleError("usage", `${problem}: set ENSEMBLE_LIKE to ${names}`);
 }
 
-/** Whether a folder outlives the container; null if the system does not show its mounts. */
-export function isOnVolume(folder: string, root: string): boolean | null {
+/** Returns the choice that the variables of the process make. */
+export function choiceOf({ ENSEMBLE_LIKE, ENSEMBLE_ROOT: root = "/" }: Environment): ImageChoice {
+  return { like: IMAGE_NAMES.find((name) => name === ENSEMBLE_LIKE), root };
+}
+
+/** Whether `file` is a bare name, or the place of the configuration in one of the images. */
+export function isUsualFile(file: string, env: Environment): boolean {
+  const places = IMAGES.map((image) => image.placesOf(imageVariables(env), choiceOf(env).root));
+  return basename(file) === file || places.some((one) => one.file === file);
+}
+
+/**
+ * Returns what a folder is on; null if the system does not show its mounts. An engine makes an
+ * unnamed volume for each `VOLUME` of the image, which says nothing about the user's intent.
+ */
+export function storageOf(folder: string, root: string): "container" | "unnamed" | "volume" | null {
   const mounts = readTextIfExists(join(root, "proc/self/mountinfo"));
   if (mounts === null) return null;
-  return (findMount(parseMounts(mounts), resolve(folder))?.point ?? "/") !== "/";
+  const mount = findMount(parseMounts(mounts), resolve(folder));
+  if (mount === undefined || mount.point === "/") return "container";
+  return /\/volumes\/[\da-f]{64}(?:\/_data)?$/u.test(mount.root) ? "unnamed" : "volume";
+}
+
+/** A mounted folder without the file is a mistake, so only a read-only root moves it. */
+function writablePlaceOf(file: string, { name }: Image, root: string): string {
+  const folder = dirname(file);
+  const isReadOnly = whyUnwritable(folder) === "EROFS" && storageOf(folder, root) === "container";
+  const other = isReadOnly && !existsSync(file) ? findRunFolder(root) : undefined;
+  return other === undefined ? file : join(other, `ensemble-${name}`, basename(file));
 }

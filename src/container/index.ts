@@ -1,5 +1,7 @@
 /** Public API of `container/`: sets a server up as ZooKeeper's container images do. */
-export { chooseImage } from "./choose-image.ts";
-export { IMAGE_NAMES, type ImageName } from "./image.ts";
-export { prepareContainer } from "./prepare.ts";
+export { choiceOf, chooseImage, isUsualFile } from "./choose-image.ts";
+export { dropRoot } from "./drop-root.ts";
+export { type ImageName } from "./image.ts";
+export { isMadeFile, prepareContainer, prepareForCommand } from "./prepare.ts";
 export { protectRoot } from "./protect-root.ts";
+export { notePort } from "./run-folder.ts";

@@ -15,9 +15,10 @@ import { FolderInUseError, lockFolder } from "../system/files/index.ts";
 import type { Environment } from "../system/index.ts";
 import { accountForVariables, traceWarnings } from "./account.ts";
 import { JAAS_KEY } from "./bitnami-logins.ts";
-import { chooseImage, isOnVolume, type ImageChoice } from "./choose-image.ts";
+import { chooseImage, storageOf, type ChosenImage, type ImageChoice } from "./choose-image.ts";
 import { Draft, wrongVariable } from "./draft.ts";
 import { checkMissingData } from "./missing-data.ts";
+import { findRecovered } from "./recovered.ts";
 import { checkRunningAlone, hasTakenPart } from "./run-alone.ts";
 import { formatStartNote, readStartNote, startNoteFile } from "./start-note.ts";
 
@@ -33,12 +34,26 @@ export interface Prepared extends Pick<Draft, "logLevel" | "rootUsers"> {
   readonly source: ConfigSource;
   /** All warnings of the configuration, and one for each variable without effect. */
   readonly warnings: readonly ConfigWarning[];
+  /** The files that the variables make. */
+  readonly written: readonly string[];
+}
+
+/** Makes the configuration for a command that works on a stopped server, and returns its file. */
+export async function prepareForCommand(env: Environment, choice: ImageChoice): Promise<string> {
+  const { file } = chooseImage(env, choice);
+  if (!existsSync(file)) await prepareContainer(env, { ...choice, isForCommand: true });
+  return file;
+}
+
+/** Whether the variables have made a file, so that the next container makes it anew. */
+export function isMadeFile(file: string): boolean {
+  return isUnchanged(readTextFile(file, "properties") ?? "");
 }
 
 /** @throws ConfigError, EnsembleError, StorageError or FileError. */
 export async function prepareContainer(
   env: Environment,
-  choice: ImageChoice & { readonly prepare?: boolean },
+  choice: ImageChoice & { readonly prepare?: boolean; readonly isForCommand?: boolean },
 ): Promise<Prepared> {
   const chosen = chooseImage(env, choice);
   const { image, file } = chosen;
@@ -47,6 +62,7 @@ export async function prepareContainer(
   draft.passOver(/^ZOO_LOG_DIR$/u, "the log goes to standard error");
   draft.passOver(/^KAFKA_JMX_/u, "this server has no JMX");
   draft.passOver(/^BITNAMI_DEBUG$/u, "ZOO_LOG_LEVEL sets the level of the log");
+  allowOneVoter(draft);
   const found = readTextFile(file, "properties");
   const ownText = found === null || isUnchanged(found) ? null : found;
   const warnings = accountForVariables(draft, chosen, ownText);
@@ -57,10 +73,12 @@ export async function prepareContainer(
   const dataDir = lines.get("dataDir") ?? chosen.dataDir;
   const idFile = join(dataDir, "myid");
   const { logLevel, rootUsers } = draft;
-  const prepared = { file, like: image.title, source, warnings, logLevel, rootUsers };
+  const prepared = { file, like: image.title, source, warnings, logLevel, rootUsers, written: [] };
   const before = parseProperties(found ?? "", file).findLast(({ key }) => key === "dataDir");
   const busy = [...new Set([dataDir, before?.value ?? dataDir])].find(isInUse);
-  if (busy !== undefined) {
+  // A command reports a running server in its own words.
+  const isStart = choice.isForCommand !== true;
+  if (busy !== undefined && isStart) {
     const problem = `another server is running on '${busy}'`;
     if (choice.prepare !== true) throw new EnsembleError("refused", `Cannot start: ${problem}`);
     // `zkServer.sh restart` comes here before it stops the server.
@@ -77,16 +95,24 @@ export async function prepareContainer(
   if (ownText === null) newFiles.set(file, text);
   const read: typeof readTextFile = (path, kind) =>
     newFiles.get(join(path)) ?? readTextFile(path, kind);
-  const config = tracing(draft, newFiles, () => parseServerConfig(text, file, read, source));
-  const isExpected = ({ key, code }: ConfigWarning): boolean =>
-    jaas !== undefined && key === JAAS_KEY && code === "zookeeper_differs";
+  const parse = (): ServerConfig =>
+    parseServerConfig(newFiles.get(file) ?? text, file, read, source);
+  const recovered = await applyRecovery(tracing(draft, newFiles, parse), newFiles);
+  const config = parse();
+  // The user has not set the image's own defaults, and can do nothing about them.
+  const isExpected = ({ key, code, message }: ConfigWarning): boolean =>
+    message.startsWith(`like ${image.title}: `) ||
+    (jaas !== undefined && key === JAAS_KEY && code === "zookeeper_differs");
   warnings.push(...traceWarnings(draft, config.warnings).filter((one) => !isExpected(one)));
-  warnings.push(...checkMember(draft, config, storedId), ...checkVolumes(config, choice.root));
-  const note = await checkRunningAlone(config, draft, env);
-  warnings.push(...(await checkMissingData(config, chosen, choice)));
-  newFiles.set(startNoteFile(dataDir), formatStartNote(note));
+  warnings.push(...recovered, ...checkMember(draft, config, storedId));
+  if (isStart) {
+    const note = await checkRunningAlone(config, draft, env);
+    warnings.push(...checkVolumes(config, chosen, choice.root));
+    warnings.push(...(await checkMissingData(config, chosen, choice)));
+    newFiles.set(startNoteFile(dataDir), formatStartNote(note));
+  }
 
-  const isNew = storedId === null && !existsSync(join(dataDir, VERSION_FOLDER));
+  const isNew = isStart && storedId === null && !existsSync(join(dataDir, VERSION_FOLDER));
   if (isNew && config.myId === 1n && draft.rootUsers.length > 0) {
     write(join(dataDir, OPEN_ROOT_NAME), "", false);
   }
@@ -95,11 +121,41 @@ export async function prepareContainer(
     if (readTextFile(path, "properties") === content) continue;
     write(path, content, path === jaas || (path === file && hasSecret));
   }
-  return prepared;
+  return { ...prepared, written: [...newFiles.keys()] };
+}
+
+/** ZooKeeper refuses observers beside one voter, which is the list after a recovery. */
+function allowOneVoter(draft: Draft): void {
+  const servers = [...draft.lines].filter(([key]) => key.startsWith("server."));
+  const voters = servers.filter(([, { value }]) => !value.includes(":observer"));
+  const isSet = typeof draft.lines.get("standaloneEnabled")?.variable === "string";
+  if (servers.length > 1 && voters.length === 1 && !isSet) draft.set("standaloneEnabled", "false");
+}
+
+/** Changes the files that are about to be written, if a recovery is in force. */
+async function applyRecovery(
+  config: ServerConfig,
+  newFiles: Map<string, string>,
+): Promise<ConfigWarning[]> {
+  const text = newFiles.get(config.file);
+  if (text === undefined) return [];
+  const recovered = await findRecovered(config, text.slice(text.indexOf("\n") + 1));
+  if (recovered === null) return [];
+  for (const [path, content] of recovered.files) newFiles.set(path, content);
+  newFiles.set(config.file, withHeader(recovered.text));
+  const message =
+    "This server was recovered, and is the only voter although its variables name others. To " +
+    "bring them back, see 'ensemble docs operate/compose#recover'";
+  return recovered.overrules ? [generalWarning("launcher", message)] : [];
 }
 
 function formatLines({ lines }: Draft): string {
-  const body = [...lines].map(([key, { value }]) => `${formatProperty(key, value)}\n`).join("");
+  return withHeader(
+    [...lines].map(([key, { value }]) => `${formatProperty(key, value)}\n`).join(""),
+  );
+}
+
+function withHeader(body: string): string {
   return `${HEADER}${hashText(body)}\n${body}`;
 }
 
@@ -170,12 +226,19 @@ function checkMember(draft: Draft, config: ServerConfig, storedId: string | null
   return [generalWarning("launcher", `${name}: has no effect: ${idFile} has another id`)];
 }
 
-function checkVolumes({ dataDir, dataLogDir }: ServerConfig, root: string): ConfigWarning[] {
-  return [...new Set([dataDir, dataLogDir])]
-    .filter((folder) => isOnVolume(folder, root) === false)
-    .map((folder) =>
-      generalWarning("data_folder", `${folder} is on no volume: it is lost with the container`),
-    );
+function checkVolumes(config: ServerConfig, { image }: ChosenImage, root: string): ConfigWarning[] {
+  const hint =
+    image.name === "confluent" ? ". Only the tag with -root gets a former container's volumes" : "";
+  const problems = {
+    container: `is on no volume: it is lost with the container${hint}`,
+    unnamed: "is on a volume without a name: it is lost at 'compose down', or with its pod",
+  };
+  return [...new Set([config.dataDir, config.dataLogDir])].flatMap((folder) => {
+    const storage = storageOf(folder, root) ?? "volume";
+    return storage === "volume"
+      ? []
+      : generalWarning("data_folder", `${folder} ${problems[storage]}`);
+  });
 }
 
 function write(file: string, content: string, isSecret: boolean): void {

@@ -51,7 +51,7 @@ export async function hasTakenPart(dataDir: string): Promise<boolean> {
   return accepted + current + logs.length > 0 || snapshots.some((zxid) => zxid !== 0n);
 }
 
-async function readEpochsOf({ dataDir }: Pick<ServerConfig, "dataDir">) {
+export async function readEpochsOf({ dataDir }: Pick<ServerConfig, "dataDir">) {
   const folder = new Folder(nodeFiles, join(dataDir, VERSION_FOLDER));
   const epochs = await readEpochs(folder).catch(leaveToServer);
   return { accepted: epochs?.acceptedEpoch ?? 0, current: epochs?.currentEpoch ?? 0 };
@@ -73,7 +73,7 @@ function refuseUnusedList({ file, servers }: ServerConfig, draft: Draft): void {
 }
 
 /** The server meets the same damage, and knows the fix. */
-function leaveToServer(error: unknown): null {
+export function leaveToServer(error: unknown): null {
   if (error instanceof StorageError) return null;
   throw error;
 }

@@ -12,6 +12,7 @@ import { inspect } from "node:util";
 import { CommanderError } from "commander";
 import { hideSecrets, markHidden } from "../base/index.ts";
 import { exitCodeOf, createPlugin, createProgram } from "../cli/index.ts";
+import { explainDenial } from "../system/files/index.ts";
 import { systemTimers } from "../system/index.ts";
 import { commandOf, manifest, quickstartFile } from "../system/installation.ts";
 import {
@@ -29,13 +30,12 @@ const loggers: ClosableLogger[] = [];
 /** Loggers whose records are read separately from what the process prints: in a file or a pipe. */
 const remoteLoggers: ClosableLogger[] = [];
 
+const serverCommands = ["server", "container", "zk-server", "member"];
+
 /** The commands that run until they are stopped. */
 const servingCommands = new Set([
+  ...serverCommands,
   "up",
-  "server",
-  "container",
-  "zk-server",
-  "member",
   "operator",
   "console",
   "archive",
@@ -109,6 +109,9 @@ async function main(): Promise<void> {
 function createLogger({ file, level }: Omit<LoggerOptions, "isTerminal">): ClosableLogger {
   const isTerminal = process.stderr.isTTY;
   const logger = createWinstonLogger({ file, level, isTerminal });
+  if (loggers.length === 0 && serverCommands.includes(commandName)) {
+    logger.info("This is Ensemble", { version: manifest.version });
+  }
   loggers.push(logger);
   if (file !== null || !isTerminal) remoteLoggers.push(logger);
   return logger;
@@ -119,7 +122,8 @@ function describeFailure(error: unknown): string[] {
   // Typed errors and system errors have a code. Node's own codes `ERR_…` indicate a bug in
   // Ensemble.
   if (error instanceof Error && "code" in error && !String(error.code).startsWith("ERR_")) {
-    return error.message.split("\n").map((line) => `ensemble: ${markHidden(line)}`);
+    const lines = [...error.message.split("\n"), ...explainDenial(error)];
+    return lines.map((line) => `ensemble: ${markHidden(line)}`);
   }
   return [inspect(error)];
 }

@@ -1,7 +1,7 @@
 /** The commands of the image, and the compose file, as processes on this machine. */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { load } from "js-yaml";
+import { CORE_SCHEMA, load, mergeTag } from "js-yaml";
 import { expect, onTestFinished, test } from "vitest";
 import { TestAuthority } from "../support/certificates.ts";
 import { askFourLetterWord } from "../support/clients/four-letter-word.ts";
@@ -22,9 +22,11 @@ async function run(variables: Variables, port: number, argsOf?: (root: ImageRoot
 }
 
 test("the compose file makes three servers, whose health is their own", async () => {
-  const { services } = load(readFileSync("manifests/machines/compose.yaml", "utf8")) as {
+  const text = readFileSync("manifests/machines/compose.yaml", "utf8");
+  const file = load(text, { schema: CORE_SCHEMA.withTags(mergeTag) }) as {
     services: Record<string, { environment: Variables; volumes: string[] }>;
   };
+  const services = Object.fromEntries(Object.entries(file.services).slice(0, 3));
   // All share one address here, so each gets other ports.
   const addresses = new Map<string, number[]>();
   for (const name of Object.keys(services)) addresses.set(name, await findFreePorts(3));
@@ -37,7 +39,9 @@ test("the compose file makes three servers, whose health is their own", async ()
         return `127.0.0.1:${quorum!}:${election!};127.0.0.1:${client!}`;
       },
     );
-    const variables = { ...environment, ZOO_SERVERS, ZOO_ADMINSERVER_ENABLED: "false" };
+    // The slice `compose` runs the further settings.
+    const own = { ZOO_SERVERS, ZOO_ADMINSERVER_ENABLED: "false", ZOO_CFG_EXTRA: "" };
+    const variables = { ...environment, ...own };
     const member = await run(variables, addresses.get(name)![0]!);
     members.push({ ...member, mounts: volumes.map((volume) => volume.split(":")[1]!) });
   }

@@ -2,6 +2,7 @@
  * A folder that stands for the image's file system: the image's own script lays it out, and the
  * image's commands run in it as processes on this machine.
  */
+import { mkdirSync } from "node:fs";
 import { delimiter, join, resolve } from "node:path";
 import { writeEnsembleScript } from "./ensemble-script.ts";
 import { runCommand, type CommandResult } from "./processes/run-command.ts";
@@ -18,12 +19,13 @@ export class ImageRoot {
   private constructor(folder: string, variables: Variables) {
     this.folder = folder;
     const PATH = [join(folder, "usr/local/bin"), process.env["PATH"]].join(delimiter);
-    this.env = { ...variables, PATH, ENSEMBLE_ROOT: folder };
+    this.env = { ...variables, PATH, ENSEMBLE_ROOT: folder, ENSEMBLE_IN_IMAGE: "true" };
   }
 
   /** @param variables - those of the container, which all its processes have. */
   static async layOut(folder: string, variables: Variables): Promise<ImageRoot> {
     await runCommand(INSTALL, [folder]);
+    mkdirSync(join(folder, "tmp"));
     writeEnsembleScript(join(folder, "usr/local/bin"));
     return new ImageRoot(folder, variables);
   }

@@ -2,7 +2,13 @@
 import { existsSync } from "node:fs";
 import { EnsembleError } from "../../base/index.ts";
 import { readLaunch, type ServerConfig } from "../../config/index.ts";
-import { chooseImage, prepareContainer, protectRoot } from "../../container/index.ts";
+import {
+  chooseImage,
+  dropRoot,
+  notePort,
+  prepareContainer,
+  protectRoot,
+} from "../../container/index.ts";
 import type { ImageName } from "../../container/index.ts";
 import type { Environment } from "../../system/index.ts";
 import { askOwnServer, ownPortOf } from "../shared/ask-own-server.ts";
@@ -42,6 +48,8 @@ export async function runContainer(
   if (flags.prepare === true) return;
   const readConfig = (): ServerConfig => deps.loadServerConfig(file, source);
   const config = readConfig();
+  if (deps.env["ENSEMBLE_IN_IMAGE"] === "true") notePort(flags.root, file, ownPortOf(config));
+  if (deps.env["ENSEMBLE_DROP_ROOT"] === "true") dropRoot(config, prepared.written, logger);
   await serve(
     {
       config,

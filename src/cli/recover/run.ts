@@ -1,6 +1,7 @@
 /** Runs `ensemble recover`, which prints what data there is and what may be lost. */
 import { EnsembleError } from "../../base/index.ts";
 import type { ServerConfig } from "../../config/index.ts";
+import { isMadeFile } from "../../container/index.ts";
 import { recoverServer, type RecoveryReport, type Written } from "../../server/index.ts";
 import { formatHex, zxidEpoch } from "../../wire/index.ts";
 import { askToGoOn, warnOfOthers } from "../shared/other-voters.ts";
@@ -20,14 +21,15 @@ export async function runRecover(
     if (isAccepted && deps.stdin.isTTY === true) await askToGoOn(warning, "recover", deps);
     else output.remark(`warning: ${warning}`);
   };
+  const isMade = isMadeFile(file);
   const report = await recoverServer(file, isAccepted, printingLogger(output), confirm);
-  output.result(report, formatRecovery);
+  output.result(report, () => formatRecovery(report, isMade));
   if (isAccepted) return;
   const message = "Nothing was changed. To accept the loss, add --accept-data-loss";
   throw new EnsembleError("refused", message);
 }
 
-function formatRecovery(report: RecoveryReport): string[] {
+function formatRecovery(report: RecoveryReport, isMade: boolean): string[] {
   const { server, servers, lastZxid, acceptedEpoch, currentEpoch, written } = report;
   const others = servers.filter((other) => other !== server).join(", ");
   return [
@@ -44,7 +46,7 @@ function formatRecovery(report: RecoveryReport): string[] {
     "If another disk can be saved, run this command on it as well, and go on with the one of",
     "the highest lastZxid. Stop the other servers first: two of them with their old disks and",
     "their old configuration would be an ensemble of their own.",
-    ...(written === null ? [] : formatWritten(server, written)),
+    ...(written === null ? [] : (isMade ? formatStored : formatWritten)(server, written)),
   ];
 }
 
@@ -61,5 +63,19 @@ function formatWritten(server: string, { file, backup, membership }: Written): s
     "",
     "When all serve, make them voters: by 'reconfig' if that is enabled. Otherwise stop ALL",
     "servers, put the old configuration back everywhere, and start them.",
+  ];
+}
+
+function formatStored(server: string, { membership }: Written): string[] {
+  return [
+    "",
+    `Server ${server} is the only voter now. That is stored with its data, and it leads at`,
+    "its next start. For every other server that still has data, run 'ensemble rejoin zoo.cfg",
+    `--accept-data-loss'. Then mark all but server ${server} as observers, in the variables of ALL`,
+    "containers, and start them. In the form of the image zookeeper:",
+    "",
+    `ZOO_SERVERS=${membership.join(" ")}`,
+    "",
+    "When all serve, stop ALL containers, put the old list back everywhere, and start them.",
   ];
 }

@@ -9,7 +9,7 @@ import { EnsembleError, errnoOf, type Clock } from "../../base/index.ts";
 import { ConfigError, parseProperties, parseServerConfig } from "../../config/index.ts";
 import { readLaunch, readTextFile, type ServerConfig } from "../../config/index.ts";
 import { formatProperty } from "../../config/keys/index.ts";
-import { chooseImage, IMAGE_NAMES } from "../../container/index.ts";
+import { choiceOf, chooseImage } from "../../container/index.ts";
 import { findProcess } from "../../diagnose/index.ts";
 import { serverOnFolder } from "../../storage/index.ts";
 import { createFolder, readTextIfExists, writeAtomically } from "../../system/files/index.ts";
@@ -59,9 +59,7 @@ export async function runAction(
   flags: ZkServerFlags,
   deps: ZkServerDeps,
 ): Promise<void> {
-  const { ENSEMBLE_LIKE, ENSEMBLE_ROOT: root = "/" } = deps.env;
-  const like = IMAGE_NAMES.find((name) => name === ENSEMBLE_LIKE);
-  const file = given ?? chooseImage(deps.env, { like, root }).file;
+  const file = given ?? chooseImage(deps.env, choiceOf(deps.env)).file;
   deps.stderr.write(`Using config: ${file}\n`);
   if (action === "start-foreground") return startForeground(file, deps);
   let config: ServerConfig;

@@ -38,7 +38,7 @@ export function recoveredVersion({
  * Returns the dynamic file: the survivor is the only voter, and all others are observers, which get
  * their data from it.
  */
-export function recoveredMembership({ sid, servers }: Survivor): string {
+export function recoveredMembership({ sid, servers }: Pick<Survivor, "sid" | "servers">): string {
   const changed = [...servers.values()].map((server): ServerSpec => {
     return { ...server, role: server.sid === sid ? "participant" : "observer" };
   });

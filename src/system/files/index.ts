@@ -22,3 +22,4 @@ export {
   whyUnread,
 } from "./user-files.ts";
 export { giveOwnerOf } from "./give-owner.ts";
+export { explainDenial } from "./explain-denial.ts";

@@ -1,0 +1,30 @@
+/**
+ * In the image, `zoo.cfg` stands for the file that the variables make. A command that runs in a new
+ * container, beside the volumes of a stopped server, gets that file made first.
+ */
+import { existsSync } from "node:fs";
+import { basename } from "node:path";
+import type { Command } from "commander";
+import type { Environment } from "../../system/index.ts";
+
+/** The commands that take a server's configuration, and the option if it is no argument. */
+const TAKERS: Readonly<Record<string, string | null>> = {
+  recover: null,
+  rejoin: null,
+  doctor: null,
+  restore: "into",
+  serve: "config",
+};
+
+export async function findOwnConfig(command: Command, env: Environment): Promise<void> {
+  const option = TAKERS[command.name()];
+  if (option === undefined || env["ENSEMBLE_IN_IMAGE"] !== "true") return;
+  const given: unknown = option === null ? command.processedArgs[0] : command.opts()[option];
+  if (typeof given !== "string" || existsSync(given)) return;
+  if (!["zoo.cfg", "zookeeper.properties"].includes(basename(given))) return;
+  const { choiceOf, isUsualFile, prepareForCommand } = await import("../../container/index.ts");
+  if (!isUsualFile(given, env)) return;
+  const file = await prepareForCommand(env, choiceOf(env));
+  if (option === null) command.processedArgs[0] = file;
+  else command.setOptionValue(option, file);
+}

@@ -1,0 +1,38 @@
+/** Files that last as long as the container. They have a place also if its root is read-only. */
+import { accessSync, constants, rmSync } from "node:fs";
+import { join } from "node:path";
+import { errnoOf } from "../base/index.ts";
+import { writeAtomically } from "../system/files/index.ts";
+
+/** `bin/image/commands.sh` looks in the same folders. */
+const FOLDERS = ["tmp", "dev/shm"];
+
+/** Returns the system's reason why a folder cannot be written; null if it can. */
+export function whyUnwritable(folder: string): string | null {
+  try {
+    accessSync(folder, constants.W_OK);
+    return null;
+  } catch (error) {
+    return errnoOf(error) ?? "EIO";
+  }
+}
+
+export function findRunFolder(root: string): string | undefined {
+  return FOLDERS.map((name) => join(root, name)).find((one) => whyUnwritable(one) === null);
+}
+
+/**
+ * Tells the health checks in `bin/image/commands.sh` where to ask. Without the note they start
+ * Node.js, which costs a hundred times as much.
+ */
+export function notePort(
+  root: string,
+  file: string,
+  own: { readonly host: string; readonly port: number; readonly hasTls: boolean } | null,
+): void {
+  const folder = findRunFolder(root);
+  if (folder === undefined) return;
+  const note = join(folder, "ensemble-port");
+  if (own === null || own.hasTls) rmSync(note, { force: true });
+  else writeAtomically(note, `${own.host} ${own.port} ${file}\n`);
+}

@@ -1,0 +1,149 @@
+/** The released images under Podman and Compose: the change of the image line, and the manual's tasks. */
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { CORE_SCHEMA, load, mergeTag } from "js-yaml";
+import { describe, expect, test } from "vitest";
+import { FILES } from "../../../scripts/release/files.ts";
+import { manifest } from "../../../src/system/installation.ts";
+import { PLAIN, Project, ROOT, podman, release, useEngine } from "./engine.ts";
+
+const POLL = { timeout: 90_000, interval: 1000 };
+const BITNAMI = { ALLOW_ANONYMOUS_LOGIN: "yes" };
+const CONFLUENT = { ZOOKEEPER_CLIENT_PORT: "2181" };
+const BOUND = ["./data:/data", "./log:/datalog"];
+
+useEngine();
+
+async function runOne(project: Project, zk: object): Promise<void> {
+  project.write({ services: { zk }, volumes: { named: {} } });
+  await project.run("up --detach");
+  await project.whenServing("zk");
+}
+
+const userOf = async (project: Project): Promise<string> =>
+  (await project.exec("zk", "awk '/^Uid/ { printf $2 }' /proc/1/status")).stdout;
+
+describe("The data survives the change of the image line, forth and back", () => {
+  test.for([
+    ["zookeeper", "no volumes", PLAIN, {}, 1000],
+    ["zookeeper", "only /data by name", ROOT, { volumes: ["named:/data"] }, 1000],
+    ["zookeeper", "bind mounts", ROOT, { volumes: BOUND }, 1000],
+    ["zookeeper", "a user by name", ROOT, { user: "zookeeper" }, 1000],
+    ["bitnami", "a volume", ROOT, { environment: BITNAMI, volumes: ["named:/bitnami"] }, 1001],
+    ["confluent", "no volumes", ROOT, { environment: CONFLUENT }, 1000],
+  ] as const)("%s with %s, to %s", async ([original, , image, settings, uid]) => {
+    const project = new Project();
+    await runOne(project, { image: original, ...settings });
+    await project.shell("zk", "create /before");
+    await runOne(project, { image, ...settings });
+    expect(await userOf(project)).toBe(String(uid));
+    await project.shell("zk", "create /before/ours");
+    await runOne(project, { image: original, ...settings });
+    expect(await project.shell("zk", "ls /before")).toBe("[ours]");
+  });
+});
+
+test("new bind mounts are taken over by root, and refused with a remedy otherwise", async () => {
+  const project = new Project();
+  for (const name of ["data", "log"]) mkdirSync(join(project.folder, name));
+  project.write({ services: { zk: { image: PLAIN, volumes: BOUND } } });
+  const { stdout, stderr } = await project.try("run --rm -T zk");
+  expect(stdout + stderr).toMatch(/'\/data' belongs to 0:0 .* runs as 1000:1000\. Run as user 0/u);
+  await runOne(project, { image: ROOT, volumes: BOUND });
+  expect(await userOf(project)).toBe("1000");
+});
+
+test.for([
+  ["Confluent's", CONFLUENT, "/var/lib/zookeeper"],
+  ["Bitnami's", BITNAMI, "/bitnami/zookeeper"],
+] as const)(
+  "%s data lies in a volume above its folder, as with 0.2.0",
+  async ([, environment, at]) => {
+    const project = new Project();
+    const zk = { image: PLAIN, environment, volumes: [`named:${at}`] };
+    await runOne(project, zk);
+    await project.shell("zk", "create /kept");
+    await project.run("down");
+    await runOne(project, zk);
+    expect(await project.shell("zk", "ls /")).toBe("[kept, zookeeper]");
+  },
+);
+
+test("people's health checks work without Node.js, on a read-only root", async () => {
+  const project = new Project();
+  const environment = { ZOO_4LW_COMMANDS_WHITELIST: "ruok" };
+  await runOne(project, { image: ROOT, read_only: true, environment });
+  expect(await podman("healthcheck", "run", "app_zk_1")).toMatchObject({ exitCode: 0 });
+  for (const check of [
+    "ensemble-healthcheck",
+    "echo ruok | nc localhost 2181 | grep imok",
+    "curl -fs localhost:8080/commands/ruok",
+    "wget -qO- localhost:8080/commands/ruok",
+    "zkServer.sh status | grep 'Mode: standalone'",
+    "cub zk-ready localhost:2181 1",
+    "/opt/bitnami/scripts/zookeeper/healthcheck.sh",
+    ". /opt/bitnami/scripts/libzookeeper.sh; zookeeper_healthcheck",
+  ]) {
+    const answer = await project.exec("zk", `export NODE_OPTIONS=--no-such-flag; ${check}`);
+    expect({ check, ...answer }).toMatchObject({ check, exitCode: 0 });
+  }
+  expect(await project.exec("zk", "cub zk-ready localhost:1 1")).toMatchObject({ exitCode: 1 });
+  const [first] = (await podman("logs", "app_zk_1")).stderr.split("\n");
+  expect(JSON.parse(first!)).toMatchObject({ version: manifest.version });
+});
+
+test("our compose file backs up, restores, recovers, and gets a fourth member", async () => {
+  const project = new Project();
+  const all = ["zk1", "zk2", "zk3"];
+  const text = readFileSync(join(release, FILES.compose), "utf8");
+  const withServers = (list: string): string =>
+    text.replace(/(?<=ZOO_SERVERS: >-\n)(?: +server\..*\n)+/u, `    ${list}\n`);
+  const use = (content: string) => writeFileSync(join(project.folder, "compose.yaml"), content);
+  // Compose 1 knows no key `name`.
+  const up = async (content: string, ...services: string[]): Promise<void> => {
+    use(content.replace(/^name: .*/mu, ""));
+    await project.run(`up --detach ${services.join(" ")}`);
+    await project.whenServing(...(services.length > 0 ? services : all));
+  };
+  const once = (service: string, line: string) => project.run(`run --rm -T ${service} ${line}`);
+  const status = async () => (await project.exec("zk1", "ensemble status -s zk1,zk2,zk3")).stdout;
+  writeFileSync(join(project.folder, ".env"), "ENSEMBLE_ID=shop\n");
+  await up(text);
+  await project.shell("zk1", "create /orders");
+  await expect.poll(status, POLL).toContain(`Version: Ensemble ${manifest.version}`);
+  const isReady = async () => (await podman("healthcheck", "run", "app_archiver_1")).exitCode;
+  await expect.poll(isReady, POLL).toBe(0);
+  const [, zxid] = /cZxid = (\S+)/u.exec(await project.shell("zk1", "stat /orders"))!;
+  await project.shell("zk1", "delete /orders");
+  const drill = async () =>
+    (await project.exec("archiver", `ensemble restore /backups /tmp/$RANDOM --zxid ${zxid}`))
+      .exitCode;
+  await expect.poll(drill, POLL).toBe(0);
+
+  await project.run("stop");
+  for (const one of all) await once(one, `restore /backups --into zoo.cfg --zxid ${zxid}`);
+  await up(text);
+  expect(await project.shell("zk2", "ls /")).toBe("[orders, zookeeper]");
+
+  await project.run("down");
+  await podman("volume", "rm", "app_data2", "app_datalog2", "app_data3", "app_datalog3");
+  const said = await once("zk1", "recover zoo.cfg --accept-data-loss");
+  await up(text, "zk1");
+  await project.shell("zk1", "create /orders/after");
+  await up(withServers(/^ZOO_SERVERS=(.*)/mu.exec(said)![1]!));
+  await project.run("stop");
+  await up(text);
+  await expect.poll(status, POLL).toContain("3 of 3 voters are in sync");
+
+  const lines = [1, 2, 3, 4].map((id) => `server.${id}=zk${id}:2888:3888;2181`);
+  const file = load(withServers(lines.join(" ")).replace(/^name: .*/mu, ""), {
+    schema: CORE_SCHEMA.withTags(mergeTag),
+  }) as {
+    services: Record<string, Record<string, unknown>>;
+  };
+  const { image, environment } = file.services["zk3"]!;
+  file.services["zk4"] = { image, environment: { ...(environment as object), ZOO_MY_ID: "4" } };
+  await project.run("stop");
+  await up(JSON.stringify(file), ...all, "zk4");
+  expect(await project.shell("zk4", "ls /orders")).toBe("[after]");
+}, 600_000);

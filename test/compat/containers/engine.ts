@@ -1,0 +1,125 @@
+/** Podman with the released images, in a store and a network namespace of its own. */
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { existsSync, mkdirSync, mkdtempSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { dump } from "js-yaml";
+import { afterAll, beforeAll, onTestFinished } from "vitest";
+import { FILES } from "../../../scripts/release/files.ts";
+import { manifest } from "../../../src/system/installation.ts";
+import { eventually } from "../../support/eventually.ts";
+import { installApacheZooKeeper } from "../../support/installs/apache-zookeeper.ts";
+import { installJavaRuntime } from "../../support/installs/java-runtime.ts";
+import { runCommand } from "../../support/processes/run-command.ts";
+import { temporaryFolder } from "../../support/temporary-folder.ts";
+
+export const PLAIN = `ensemble:${manifest.version}`;
+export const ROOT = `${PLAIN}-root`;
+
+const home = mkdtempSync(join(tmpdir(), "podman-"));
+const url = `unix://${home}/socket`;
+const env = { CONTAINERS_CONF: `${home}/conf`, DOCKER_HOST: url, COMPOSE_HTTP_TIMEOUT: "240" };
+const STORE = ["--root", `${home}/store`, "--runroot", `${home}/run`, "--tmpdir", `${home}/tmp`];
+const timeoutMs = 240_000;
+
+const SETTINGS = `[containers]
+default_ulimits = ["nofile=4096:4096", "nproc=4096:4096"]
+[engine]
+cgroup_manager = "cgroupfs"
+events_logger = "file"
+runtime = "runc"
+[network]
+network_backend = "netavark"
+network_config_dir = "${home}/networks"
+`;
+
+export const release = process.env["ENSEMBLE_RELEASE"] ?? join(home, "release");
+
+export function podman(...args: string[]) {
+  return runCommand("podman", ["--url", url, ...args], { timeoutMs, allowFailure: true });
+}
+
+/** Runs the engine for the tests of the calling file. */
+export function useEngine(): void {
+  let stop = async (): Promise<unknown> => undefined;
+  beforeAll(async () => {
+    if (!existsSync(release)) {
+      await runCommand("npm", ["run", "release", "--", release], { timeoutMs: 15 * 60_000 });
+    }
+    writeFileSync(env.CONTAINERS_CONF, SETTINGS);
+    const local = (...args: string[]) =>
+      runCommand("podman", [...STORE, ...args], { env, timeoutMs });
+    for (const file of [FILES.image, FILES.rootImage])
+      await local("load", "-i", join(release, file));
+    const contexts = [
+      `--build-context=runtime=${await installJavaRuntime()}`,
+      `--build-context=apache=${(await installApacheZooKeeper("3.9")).folder}`,
+    ];
+    for (const name of ["zookeeper", "bitnami", "confluent"]) {
+      const flags = ["--isolation=chroot", "--pull-never", `--build-arg=SYSTEM=${PLAIN}`];
+      const recipe = join(import.meta.dirname, "originals");
+      await local("build", ...flags, ...contexts, "--target", name, "-t", name, recipe);
+    }
+    const service = ["podman", ...STORE, "system", "service", "--time=0", url];
+    const words = ["--net", "sh", "-ec", 'ip link set lo up; exec "$@"', "sh", ...service];
+    const child = spawn("unshare", words, { env: { ...process.env, ...env }, stdio: "ignore" });
+    stop = () => Promise.all([once(child, "exit"), child.kill()]);
+    await eventually("the engine listens", () => existsSync(join(home, "socket")), 60_000);
+  }, 20 * 60_000);
+
+  afterAll(async () => {
+    await podman("rm", "--all", "--force", "--time=0");
+    await stop();
+    await runCommand("umount", [`${home}/store/overlay`], { allowFailure: true });
+    await runCommand("rm", ["-rf", "--one-file-system", home]);
+  }, timeoutMs);
+}
+
+/** A folder with a compose file. Its containers and volumes go when the test ends. */
+export class Project {
+  readonly folder = join(temporaryFolder(), "app");
+
+  constructor() {
+    mkdirSync(this.folder);
+    onTestFinished(async () => {
+      await this.try("down --volumes --remove-orphans --timeout 0");
+    }, timeoutMs);
+  }
+
+  write(file: object): void {
+    writeFileSync(join(this.folder, "compose.yaml"), dump(file));
+  }
+
+  /** Runs Compose with a line of the shell. */
+  try(line: string, allowFailure = true) {
+    const options = { cwd: this.folder, env, timeoutMs, allowFailure };
+    return runCommand("sh", ["-c", `docker-compose ${line}`], options);
+  }
+
+  async run(line: string): Promise<string> {
+    return (await this.try(line, false)).stdout;
+  }
+
+  /** Runs a line of the shell in a service's container. */
+  exec(service: string, line: string) {
+    return podman("exec", `app_${service}_1`, "bash", "-c", `PATH=/usr/local/bin:$PATH; ${line}`);
+  }
+
+  async whenServing(...services: string[]): Promise<void> {
+    const serves = async (one: string) =>
+      (await this.exec(one, "cub zk-ready localhost:2181 5")).exitCode === 0;
+    try {
+      for (const one of services) await eventually(`${one} serves`, () => serves(one), 90_000);
+    } catch (cause) {
+      throw new Error(await this.run("logs --no-color --tail 15"), { cause });
+    }
+  }
+
+  /** Runs a command of Ensemble's shell. */
+  async shell(service: string, line: string): Promise<string> {
+    const { stdout, stderr, exitCode } = await this.exec(service, `ensemble shell ${line}`);
+    if (exitCode !== 0) throw new Error(`${line}: ${stderr}`);
+    return stdout.trim();
+  }
+}
