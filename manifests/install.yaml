@@ -3413,6 +3413,7 @@ metadata:
     app.kubernetes.io/instance: ensemble-operator
     app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: kubectl
+  annotations: { helm.sh/resource-policy: keep }
 spec:
   failurePolicy: Ignore
   paramKind: { apiVersion: coordination.k8s.io/v1, kind: Lease }
@@ -3498,6 +3499,7 @@ metadata:
     app.kubernetes.io/instance: ensemble-operator
     app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: kubectl
+  annotations: { helm.sh/resource-policy: keep }
 spec:
   policyName: fields.ensemble-operator.ensemble-system.ensemble.dev
   paramRef:
