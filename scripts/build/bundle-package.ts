@@ -31,8 +31,8 @@ const shrinkPackages: Plugin = {
   renderChunk(code, { fileName, moduleIds }) {
     const foreign = moduleIds.filter((id) => id.includes("/node_modules/"));
     if (foreign.length <= moduleIds.length / 2) return null;
-    const mangle = { keepNames: { function: true, class: true } };
-    return minifySync(fileName, code, { module: true, compress: false, mangle }).code;
+    const named = { keepNames: { function: false, class: true } };
+    return minifySync(fileName, code, { module: true, compress: named, mangle: named }).code;
   },
 };
 

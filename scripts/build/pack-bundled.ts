@@ -16,6 +16,9 @@ interface Installed {
   readonly dependencies?: Readonly<Record<string, string>>;
 }
 
+/** Builds for browsers, source maps and manuals. */
+const UNUSED = /\/node-forge\/(?:dist|flash)$|\.map$|\/(?:README|CHANGELOG)\.md$/u;
+
 const readInstalled = (name: string): Installed =>
   JSON.parse(readFileSync(`node_modules/${name}/package.json`, "utf8")) as Installed;
 
@@ -38,7 +41,7 @@ try {
   for (const one of all) {
     cpSync(`node_modules/${one}`, join(staged, "node_modules", one), {
       recursive: true,
-      filter: (file) => !/\.map$|\/node-forge\/(?:dist|flash)$/u.test(file),
+      filter: (file) => !UNUSED.test(file),
     });
     for (const needed of Object.keys(readInstalled(one).dependencies ?? {})) all.add(needed);
   }
