@@ -109,10 +109,10 @@ test("our compose file backs up, restores, recovers, and gets a fourth member", 
   const status = async () => (await project.exec("zk1", "ensemble status -s zk1,zk2,zk3")).stdout;
   writeFileSync(join(project.folder, ".env"), "ENSEMBLE_ID=shop\n");
   await up(text);
-  await project.shell("zk1", "create /orders");
   await expect.poll(status, POLL).toContain(`Version: Ensemble ${manifest.version}`);
   const isReady = async () => (await podman("healthcheck", "run", "app_archiver_1")).exitCode;
   await expect.poll(isReady, POLL).toBe(0);
+  await project.shell("zk1", "create /orders");
   const [, zxid] = /cZxid = (\S+)/u.exec(await project.shell("zk1", "stat /orders"))!;
   await project.shell("zk1", "delete /orders");
   const drill = async () =>
