@@ -12,6 +12,9 @@ import { IMAGES, type ChosenImage, type ImageChoice } from "./choose-image.ts";
 import { hasOtherVoters } from "./run-alone.ts";
 import { namesIn, storedFiles } from "./stored-files.ts";
 
+/** Where the data is if its volume is mounted one level too high or too low. */
+const NEARBY = ["var/lib/zookeeper", "data/data", "bitnami", "bitnami/data", "bitnami/zookeeper"];
+
 /** @throws EnsembleError `refused`, or StorageError. */
 export async function checkMissingData(
   config: ServerConfig,
@@ -37,7 +40,9 @@ function findDataElsewhere(
   const known = IMAGES.flatMap((one) =>
     [new Map<string, string>(), variables].map((set) => one.placesOf(set, root).dataDir),
   );
-  const found = [...new Set([...known, join(root, "var/lib/zookeeper")])].filter(hasSnapshots);
+  const found = [...new Set([...known, ...NEARBY.map((one) => join(root, one))])].filter(
+    hasSnapshots,
+  );
   if (found.length === 0) return null;
   const problem = `there is no data in '${dataDir}', but in '${found.join("' and '")}'`;
   const own = join(dataDir, VERSION_FOLDER);

@@ -15,7 +15,8 @@ import { FolderInUseError, lockFolder } from "../system/files/index.ts";
 import type { Environment } from "../system/index.ts";
 import { accountForVariables, traceWarnings } from "./account.ts";
 import { JAAS_KEY } from "./bitnami-logins.ts";
-import { chooseImage, storageOf, type ChosenImage, type ImageChoice } from "./choose-image.ts";
+import { checkVolumes, refuseThrowaway } from "./check-volumes.ts";
+import { choiceOf, chooseImage, type ImageChoice } from "./choose-image.ts";
 import { Draft, wrongVariable } from "./draft.ts";
 import { checkMissingData } from "./missing-data.ts";
 import { findRecovered } from "./recovered.ts";
@@ -26,6 +27,12 @@ const HEADER = "# Written by 'ensemble container' at each start, unless it was c
 
 /** While this file is in `dataDir`, the root of a new ensemble still has to get its ACL. */
 export const OPEN_ROOT_NAME = "root-is-open";
+
+interface Purpose {
+  readonly prepare?: boolean;
+  /** Set for a command that works on a stopped server. */
+  readonly changesData?: boolean;
+}
 
 export interface Prepared extends Pick<Draft, "logLevel" | "rootUsers"> {
   readonly file: string;
@@ -39,9 +46,10 @@ export interface Prepared extends Pick<Draft, "logLevel" | "rootUsers"> {
 }
 
 /** Makes the configuration for a command that works on a stopped server, and returns its file. */
-export async function prepareForCommand(env: Environment, choice: ImageChoice): Promise<string> {
+export async function prepareForCommand(env: Environment, changesData: boolean): Promise<string> {
+  const choice = { ...choiceOf(env), changesData };
   const { file } = chooseImage(env, choice);
-  if (!existsSync(file)) await prepareContainer(env, { ...choice, isForCommand: true });
+  if (!existsSync(file)) await prepareContainer(env, choice);
   return file;
 }
 
@@ -53,7 +61,7 @@ export function isMadeFile(file: string): boolean {
 /** @throws ConfigError, EnsembleError, StorageError or FileError. */
 export async function prepareContainer(
   env: Environment,
-  choice: ImageChoice & { readonly prepare?: boolean; readonly isForCommand?: boolean },
+  choice: ImageChoice & Purpose,
 ): Promise<Prepared> {
   const chosen = chooseImage(env, choice);
   const { image, file } = chosen;
@@ -77,7 +85,7 @@ export async function prepareContainer(
   const before = parseProperties(found ?? "", file).findLast(({ key }) => key === "dataDir");
   const busy = [...new Set([dataDir, before?.value ?? dataDir])].find(isInUse);
   // A command reports a running server in its own words.
-  const isStart = choice.isForCommand !== true;
+  const isStart = choice.changesData === undefined;
   if (busy !== undefined && isStart) {
     const problem = `another server is running on '${busy}'`;
     if (choice.prepare !== true) throw new EnsembleError("refused", `Cannot start: ${problem}`);
@@ -110,6 +118,8 @@ export async function prepareContainer(
     warnings.push(...checkVolumes(config, chosen, choice.root));
     warnings.push(...(await checkMissingData(config, chosen, choice)));
     newFiles.set(startNoteFile(dataDir), formatStartNote(note));
+  } else if (choice.changesData === true) {
+    refuseThrowaway(config, choice.root);
   }
 
   const isNew = isStart && storedId === null && !existsSync(join(dataDir, VERSION_FOLDER));
@@ -224,21 +234,6 @@ function checkMember(draft: Draft, config: ServerConfig, storedId: string | null
     throw wrongVariable(name, expected, id);
   }
   return [generalWarning("launcher", `${name}: has no effect: ${idFile} has another id`)];
-}
-
-function checkVolumes(config: ServerConfig, { image }: ChosenImage, root: string): ConfigWarning[] {
-  const hint =
-    image.name === "confluent" ? ". Only the tag with -root gets a former container's volumes" : "";
-  const problems = {
-    container: `is on no volume: it is lost with the container${hint}`,
-    unnamed: "is on a volume without a name: it is lost at 'compose down', or with its pod",
-  };
-  return [...new Set([config.dataDir, config.dataLogDir])].flatMap((folder) => {
-    const storage = storageOf(folder, root) ?? "volume";
-    return storage === "volume"
-      ? []
-      : generalWarning("data_folder", `${folder} ${problems[storage]}`);
-  });
 }
 
 function write(file: string, content: string, isSecret: boolean): void {

@@ -23,7 +23,7 @@ export async function findRecovered(config: ServerConfig, text: string): Promise
   const { file, dataDir, servers, myId: sid } = config;
   const { isAlone, origin } = (await peekVolume(config).catch(leaveToServer))?.branch ?? {};
   if (isAlone !== true || origin?.cause !== "recovery") return null;
-  if (sid === null || !servers.has(sid)) return null;
+  if (sid === null || servers.get(sid)?.role !== "participant") return null;
   const isOpen = origin.replaces.length > 0 || (await readEpochsOf(config)).current < origin.epoch;
   const [note, key] = [join(dataDir, "recovery-in-variables"), `${origin.key}\n`];
   const overrules = hasOtherVoters(config, sid);

@@ -16,15 +16,17 @@ const TAKERS: Readonly<Record<string, string | null>> = {
   serve: "config",
 };
 
+const CHANGERS = ["recover", "rejoin", "restore"];
+
 export async function findOwnConfig(command: Command, env: Environment): Promise<void> {
   const option = TAKERS[command.name()];
   if (option === undefined || env["ENSEMBLE_IN_IMAGE"] !== "true") return;
   const given: unknown = option === null ? command.processedArgs[0] : command.opts()[option];
   if (typeof given !== "string" || existsSync(given)) return;
   if (!["zoo.cfg", "zookeeper.properties"].includes(basename(given))) return;
-  const { choiceOf, isUsualFile, prepareForCommand } = await import("../../container/index.ts");
+  const { isUsualFile, prepareForCommand } = await import("../../container/index.ts");
   if (!isUsualFile(given, env)) return;
-  const file = await prepareForCommand(env, choiceOf(env));
+  const file = await prepareForCommand(env, CHANGERS.includes(command.name()));
   if (option === null) command.processedArgs[0] = file;
   else command.setOptionValue(option, file);
 }

@@ -1,7 +1,8 @@
-/** Tells the user that other members serve, because a restore or recovery is seldom meant then. */
+/** Asks the other members before a step that is seldom meant while they serve. */
 import { createInterface } from "node:readline";
 import { EnsembleError, isLoopback, isWildcard } from "../../base/index.ts";
 import type { ServerConfig } from "../../config/index.ts";
+import { peekVolume } from "../../storage/index.ts";
 import type { ServerSpec } from "../../wire/index.ts";
 import { askOwnServer, ownPortOf, type OwnPort } from "./ask-own-server.ts";
 import type { CommandDeps } from "./output/command-deps.ts";
@@ -52,6 +53,35 @@ export async function askToGoOn(
     break;
   }
   throw new EnsembleError("refused", TASKS[task].refusal);
+}
+
+/**
+ * After a recovery, the others become voters only while the survivor is stopped. Otherwise they
+ * would elect a second leader.
+ *
+ * @throws EnsembleError `refused`
+ */
+export async function refuseBesideSurvivor(config: ServerConfig): Promise<void> {
+  const { servers, myId } = config;
+  if (config.reconfigEnabled || servers.get(myId ?? 0n)?.role !== "participant") return;
+  // The server reports a record that it cannot read.
+  const volume = await peekVolume(config).catch(() => null);
+  if (volume?.branch?.origin?.cause !== "recovery") return;
+  const others = [...servers.values()].filter(({ sid }) => sid !== myId);
+  await Promise.all(
+    others.map(async (other) => {
+      const port = clientPortOf(config, other);
+      const answer = port === null ? null : await askOwnServer(config, port, ANSWER_MS_MAX);
+      if (answer?.ok !== true || answer.value.mode !== "leader") return;
+      const { historyId, branch } = answer.value.standing ?? {};
+      if (branch?.isAlone !== true || historyId !== volume.historyId) return;
+      throw new EnsembleError(
+        "refused",
+        `Cannot start as a voter: server ${other.sid} still leads as the only voter, since its ` +
+          "recovery. Stop ALL servers, give each the list with all voters, and start them",
+      );
+    }),
+  );
 }
 
 async function isServing(config: ServerConfig, other: ServerSpec): Promise<boolean> {

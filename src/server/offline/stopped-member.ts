@@ -1,5 +1,5 @@
 /** Opens the folders of a stopped member, for commands that decide about its history. */
-import { statSync } from "node:fs";
+import { existsSync, statSync } from "node:fs";
 import { dirname } from "node:path";
 import { EnsembleError, type Logger } from "../../base/index.ts";
 import { loadMeantConfig, loadServerConfig, type ServerConfig } from "../../config/index.ts";
@@ -32,6 +32,10 @@ export async function withStoppedMember<T>(
   if (!config.replicated || sid === null) {
     const why = verb === "recover" ? "it has no quorum to lose" : "it has no server.N lines";
     throw new EnsembleError("refused", `Cannot ${verb} ${file}: ${why}`);
+  }
+  if (!existsSync(dirname(volumeFileOf(dataDir)))) {
+    const way = verb === "recover" ? "Take a server that still has its data" : "Start it as it is";
+    throw new EnsembleError("refused", `Cannot ${verb} ${file}: '${dataDir}' has no data. ${way}`);
   }
   const keys = readServerKeys(config.diskEncryption);
   const unused = { preAllocBytes: 0, snapRetainCount: 1, trustEmpty: false, forceSync: true };

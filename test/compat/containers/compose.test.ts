@@ -69,6 +69,22 @@ test.for([
   },
 );
 
+test("a restore into throwaway volumes, and a volume one level off, are refused", async () => {
+  const project = new Project();
+  const zk = { image: ROOT, environment: BITNAMI, volumes: ["named:/bitnami/zookeeper"] };
+  await runOne(project, zk);
+  await project.run("down");
+  const services = { zk: { ...zk, volumes: ["named:/bitnami"] }, bare: { image: ROOT } };
+  project.write({ services, volumes: { named: {} } });
+  for (const [line, words] of [
+    ["zk", "but in '/bitnami/data'"],
+    ["bare restore /backups --into zoo.cfg", "ends with this container"],
+  ] as const) {
+    const { stdout, stderr } = await project.try(`run --rm -T ${line}`);
+    expect(stdout + stderr).toContain(words);
+  }
+});
+
 test("people's health checks work without Node.js, on a read-only root", async () => {
   const project = new Project();
   const environment = { ZOO_4LW_COMMANDS_WHITELIST: "ruok" };
@@ -131,6 +147,9 @@ test("our compose file backs up, restores, recovers, and gets a fourth member", 
   await up(text, "zk1");
   await project.shell("zk1", "create /orders/after");
   await up(withServers(/^ZOO_SERVERS=(.*)/mu.exec(said)![1]!));
+  use(text.replace(/^name: .*/mu, ""));
+  await project.run("up --detach --no-deps zk2");
+  await expect.poll(() => project.run("logs zk2"), POLL).toContain("still leads as the only voter");
   await project.run("stop");
   await up(text);
   await expect.poll(status, POLL).toContain("3 of 3 voters are in sync");

@@ -1,0 +1,43 @@
+/** Notices data folders that do not outlive their container. */
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { EnsembleError } from "../base/index.ts";
+import { generalWarning, type ConfigWarning, type ServerConfig } from "../config/index.ts";
+import { VERSION_FOLDER } from "../storage/index.ts";
+import { storageOf, type ChosenImage } from "./choose-image.ts";
+
+const PROBLEMS = {
+  container: "is on no volume: it is lost with the container",
+  unnamed: "is on a volume without a name: it is lost at 'compose down', or with its pod",
+};
+
+export function checkVolumes(
+  config: ServerConfig,
+  { image }: ChosenImage,
+  root: string,
+): ConfigWarning[] {
+  const hint =
+    image.name === "confluent" ? ". Only the tag with -root keeps Confluent's unnamed volumes" : "";
+  return findFleeting(config, root).map(([folder, problem]) =>
+    generalWarning("data_folder", `${folder} ${problem}${hint}`),
+  );
+}
+
+/** A new container has unnamed volumes of its own, so a command would not reach the server's. */
+export function refuseThrowaway(config: ServerConfig, root: string): void {
+  const [folder] =
+    findFleeting(config, root).find(([one]) => !existsSync(join(one, VERSION_FOLDER))) ?? [];
+  if (folder === undefined) return;
+  throw new EnsembleError(
+    "refused",
+    `Cannot use '${folder}': it is empty, and ends with this container. Mount the server's ` +
+      "volume there, or run this command by 'docker run --volumes-from CONTAINER'",
+  );
+}
+
+function findFleeting({ dataDir, dataLogDir }: ServerConfig, root: string): [string, string][] {
+  return [...new Set([dataDir, dataLogDir])].flatMap((folder) => {
+    const storage = storageOf(folder, root) ?? "volume";
+    return storage === "volume" ? [] : [[folder, PROBLEMS[storage]]];
+  });
+}
