@@ -53,7 +53,7 @@ export async function prepareForCommand(env: Environment, changesData: boolean):
   return file;
 }
 
-/** Whether the variables have made a file, so that the next container makes it anew. */
+/** Whether the variables have made a file, so that the next container makes it again. */
 export function isMadeFile(file: string): boolean {
   return isUnchanged(readTextFile(file, "properties") ?? "");
 }
@@ -118,7 +118,7 @@ export async function prepareContainer(
     warnings.push(...checkVolumes(config, chosen, choice.root));
     warnings.push(...(await checkMissingData(config, chosen, choice)));
     newFiles.set(startNoteFile(dataDir), formatStartNote(note));
-  } else if (choice.changesData === true) {
+  } else if (choice.changesData) {
     refuseThrowaway(config, choice.root);
   }
 

@@ -1,5 +1,5 @@
 /**
- * Keeps a recovery in force, although each container makes its configuration anew. The decision is
+ * Keeps a recovery in force, although each container makes its configuration again. The decision is
  * the branch on the disk. It holds until all members have joined, or the variables have taken over.
  */
 import { join } from "node:path";

@@ -64,7 +64,7 @@ export function useEngine(): void {
     const service = ["podman", ...STORE, "system", "service", "--time=0", url];
     const words = ["--net", "sh", "-ec", 'ip link set lo up; exec "$@"', "sh", ...service];
     const child = spawn("unshare", words, { env: { ...process.env, ...env }, stdio: "ignore" });
-    stop = () => Promise.all([once(child, "exit"), child.kill()]);
+    stop = async () => child.kill() && once(child, "exit");
     await eventually("the engine listens", () => existsSync(join(home, "socket")), 60_000);
   }, 20 * 60_000);
 
