@@ -12,7 +12,7 @@ import { inspect } from "node:util";
 import { CommanderError } from "commander";
 import { hideSecrets, markHidden } from "../base/index.ts";
 import { exitCodeOf, createPlugin, createProgram } from "../cli/index.ts";
-import { explainDenial } from "../system/files/index.ts";
+import { explainDenial } from "../system/files/explain-denial.ts";
 import { systemTimers } from "../system/index.ts";
 import { commandOf, manifest, quickstartFile } from "../system/installation.ts";
 import {

@@ -128,7 +128,7 @@ const IN_A_CLUSTER: Record<string, readonly [Partial<ClusterState>, RegExp]> = {
   ],
   EnsembleMajorityInOnePlace: [
     { conditions: [buildCondition("FaultTolerant", "MajorityOnNode", "", context)] },
-    /Move a member/u,
+    /kubectl ensemble move/u,
   ],
   EnsembleNotArchived: [schedule("NotArchiving", context.now), /Nothing is archived/u],
   EnsembleArchiveNotVerified: [schedule("Archiving", null), /No drill has succeeded/u],

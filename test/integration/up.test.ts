@@ -183,7 +183,7 @@ describe("ensemble up", () => {
     expect(readdirSync(folder)).toEqual(yaml === null ? [] : ["e.yaml"]);
   });
 
-  test("refuses an unwritable folder with a one-line error", async () => {
+  test("refuses an unwritable folder with its owner and the remedy", async () => {
     const folder = folderWith(YAML);
     mkdirSync(join(folder, "locked"), 0o500);
     // Root may write anywhere, unless it gives up that right.
@@ -193,7 +193,9 @@ describe("ensemble up", () => {
     expect(await runCommand(program, args, { cwd: folder, allowFailure: true })).toEqual({
       exitCode: 1,
       stdout: "",
-      stderr: expect.stringMatching(/^ensemble: Cannot lock .*locked: permission denied\n$/u),
+      stderr: expect.stringMatching(
+        /^ensemble: Cannot lock .*locked: permission denied\nensemble: .* with mode 500, .*chmod.*\n$/u,
+      ),
     });
   });
 });

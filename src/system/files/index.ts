@@ -22,4 +22,3 @@ export {
   whyUnread,
 } from "./user-files.ts";
 export { giveOwnerOf } from "./give-owner.ts";
-export { explainDenial } from "./explain-denial.ts";

@@ -46,7 +46,11 @@ export function substituteNode(edits: readonly Edit[]): void {
   registerHooks({
     resolve(specifier, context, next) {
       const substitute = substitutes[specifier];
-      if (substitute === undefined || context.parentURL?.startsWith(sourceUrl) !== true) {
+      const { parentURL = "" } = context;
+      // The program's own files are on the real disk.
+      const isSimulated =
+        parentURL.startsWith(sourceUrl) && !parentURL.endsWith("/installation.ts");
+      if (substitute === undefined || !isSimulated) {
         return next(specifier, context);
       }
       return { url: new URL(substitute, import.meta.url).href, shortCircuit: true };
