@@ -53,7 +53,7 @@ export async function prepareForCommand(env: Environment, changesData: boolean):
   return file;
 }
 
-/** Whether the variables have made a file, so that the next container makes it again. */
+/** True if the variables have made a file, so that the next container makes it again. */
 export function isMadeFile(file: string): boolean {
   return isUnchanged(readTextFile(file, "properties") ?? "");
 }
@@ -105,14 +105,15 @@ export async function prepareContainer(
     newFiles.get(join(path)) ?? readTextFile(path, kind);
   const parse = (): ServerConfig =>
     parseServerConfig(newFiles.get(file) ?? text, file, read, source);
-  const recovered = await applyRecovery(tracing(draft, newFiles, parse), newFiles);
-  const config = parse();
+  const ofVariables = tracing(draft, newFiles, parse);
+  const recovered = await applyRecovery(ofVariables, newFiles);
+  const config = recovered === null ? ofVariables : parse();
   // The user has not set the image's own defaults, and can do nothing about them.
   const isExpected = ({ key, code, message }: ConfigWarning): boolean =>
     message.startsWith(`like ${image.title}: `) ||
     (jaas !== undefined && key === JAAS_KEY && code === "zookeeper_differs");
   warnings.push(...traceWarnings(draft, config.warnings).filter((one) => !isExpected(one)));
-  warnings.push(...recovered, ...checkMember(draft, config, storedId));
+  warnings.push(...(recovered ?? []), ...checkMember(draft, config, storedId));
   if (isStart) {
     const note = await checkRunningAlone(config, draft, env);
     warnings.push(...checkVolumes(config, chosen, choice.root));
@@ -142,15 +143,15 @@ function allowOneVoter(draft: Draft): void {
   if (servers.length > 1 && voters.length === 1 && !isSet) draft.set("standaloneEnabled", "false");
 }
 
-/** Changes the files that are about to be written, if a recovery is in force. */
+/** Changes the files that are about to be written. Returns null if no recovery is in force. */
 async function applyRecovery(
   config: ServerConfig,
   newFiles: Map<string, string>,
-): Promise<ConfigWarning[]> {
+): Promise<ConfigWarning[] | null> {
   const text = newFiles.get(config.file);
-  if (text === undefined) return [];
+  if (text === undefined) return null;
   const recovered = await findRecovered(config, text.slice(text.indexOf("\n") + 1));
-  if (recovered === null) return [];
+  if (recovered === null) return null;
   for (const [path, content] of recovered.files) newFiles.set(path, content);
   newFiles.set(config.file, withHeader(recovered.text));
   const message =

@@ -1,5 +1,6 @@
 /** Why a pod fails, in the words of its container or of Kubernetes' Events. */
 import { EVENT, KubeError, statusOf, type KubeClient, type KubeObject } from "../../kube/index.ts";
+import { createdMsOf } from "./cluster-reader.ts";
 
 /** What each line of a command's error begins with. */
 const ERROR_PREFIX = "ensemble: ";
@@ -28,8 +29,8 @@ export async function findMountFailure(
   wallMs: number,
 ): Promise<string | null> {
   if (!isBeingCreated(pod)) return null;
-  const { namespace = "", uid, creationTimestamp } = pod.metadata;
-  if (wallMs - Date.parse(String(creationTimestamp)) < MOUNTING_MS) return null;
+  const { namespace = "", uid } = pod.metadata;
+  if (wallMs - createdMsOf(pod) < MOUNTING_MS) return null;
   const reads = ["FailedAttachVolume", "FailedMount"].map((reason) =>
     readEvents(client, namespace, `reason=${reason},involvedObject.uid=${uid}`),
   );

@@ -220,3 +220,7 @@ function enumerate(names: string[]): string {
   const last = names.pop() ?? "none";
   return names.length === 0 ? `Member ${last}` : `Members ${names.join(", ")} and ${last}`;
 }
+
+export function isStaying(view: EnsembleView, { sid }: ObservedMember): boolean {
+  return membersToBe(view).some((one) => one.sid === sid);
+}

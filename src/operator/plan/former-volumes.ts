@@ -5,7 +5,7 @@
  */
 import type { EnsembleAction, EnsembleStep } from "./ensemble-action.ts";
 import type { ObservedClaim, ObservedMember } from "./ensemble-observed.ts";
-import { isCaughtUp, isVolumeLeaving, membersToBe, nameMembers } from "./ensemble-view.ts";
+import { isCaughtUp, isStaying, isVolumeLeaving, nameMembers } from "./ensemble-view.ts";
 import type { EnsembleView } from "./ensemble-view.ts";
 
 export function hasKeptVolumes({ claims, former }: ObservedMember): boolean {
@@ -28,9 +28,9 @@ export function planKeeping(
 export function planRelease(view: EnsembleView, member: ObservedMember): EnsembleStep | null {
   if (!hasKeptVolumes(member) || view.leader === null) return null;
   const { sid } = member;
-  const isStaying = membersToBe(view).some((one) => one.sid === sid);
-  if (isStaying && (!isCaughtUp(view, member) || isVolumeLeaving(member))) return null;
-  const reason = `${nameMembers(view, [sid])} ${isStaying ? "has all data" : "has left"}`;
+  const stays = isStaying(view, member);
+  if (stays && (!isCaughtUp(view, member) || isVolumeLeaving(member))) return null;
+  const reason = `${nameMembers(view, [sid])} ${stays ? "has all data" : "has left"}`;
   return { action: { kind: "releaseVolumes", sid }, reason, progress: "Healing" };
 }
 

@@ -18,6 +18,7 @@ import type {
 import {
   awaitedVoters,
   isHealthy,
+  isStaying,
   isVolumeLeaving,
   memberOf,
   membersToBe,
@@ -87,7 +88,7 @@ export function findProbing(view: EnsembleView): Probing | null {
   return unasked?.[1] ?? null;
 }
 
-/** Whether a member will take room that a probe may have found too. */
+/** True if a member will take room that a probe may have found too. */
 function isAnyOnItsWay(view: EnsembleView): boolean {
   return membersToBe(view).some((member) =>
     isStranded(view, member)
@@ -182,10 +183,6 @@ function isDataElsewhere(view: EnsembleView, sid: number): boolean {
     .map((voter) => memberOf(view.observed, voter))
     .filter((one) => one.sid !== sid && isHealthy(view, one) && !isVolumeLeaving(one));
   return isMajority(keeping.length, voters.length);
-}
-
-function isStaying(view: EnsembleView, { sid }: ObservedMember): boolean {
-  return membersToBe(view).some((one) => one.sid === sid);
 }
 
 function isToMove({ claims }: ObservedMember): boolean {
