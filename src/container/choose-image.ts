@@ -70,7 +70,7 @@ export function choiceOf({ ENSEMBLE_LIKE, ENSEMBLE_ROOT: root = "/" }: Environme
   return { like: IMAGE_NAMES.find((name) => name === ENSEMBLE_LIKE), root };
 }
 
-/** Whether `file` is a bare name, or the place of the configuration in one of the images. */
+/** True if `file` is a bare name, or the place of the configuration in one of the images. */
 export function isUsualFile(file: string, env: Environment): boolean {
   const places = IMAGES.map((image) => image.placesOf(imageVariables(env), choiceOf(env).root));
   return basename(file) === file || places.some((one) => one.file === file);

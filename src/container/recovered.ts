@@ -14,7 +14,7 @@ export interface Recovered {
   readonly text: string;
   /** Further files, by their paths. */
   readonly files: ReadonlyMap<string, string>;
-  /** Whether the variables say something else. */
+  /** True if the variables say something else. */
   readonly overrules: boolean;
 }
 

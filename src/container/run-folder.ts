@@ -23,7 +23,7 @@ export function findRunFolder(root: string): string | undefined {
 
 /**
  * Tells the health checks in `bin/image/commands.sh` where to ask. Without the note they start
- * Node.js, which costs a hundred times as much.
+ * Node.js, which takes far more processor time.
  */
 export function notePort(
   root: string,

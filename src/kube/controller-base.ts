@@ -1,5 +1,5 @@
 /**
- * What all controllers share. Changes that the watches report become keys in a queue, and workers
+ * The base of all controllers. Changes that the watches report become keys in a queue, and workers
  * take these once the cache is complete.
  */
 import type { Timers } from "../system/index.ts";

@@ -89,7 +89,7 @@ export class KubeError extends CodedError<KubeErrorCode> {
     return RETRIABLE.has(this.code);
   }
 
-  /** Whether rights, a quota or a policy forbid the call, or its object is invalid. */
+  /** True if rights, a quota or a policy forbid the call, or its object is invalid. */
   get isRefusal(): boolean {
     return this.code === "FORBIDDEN" || this.code === "INVALID";
   }

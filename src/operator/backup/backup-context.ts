@@ -73,7 +73,7 @@ export function findStore(
 }
 
 /**
- * Whether a pod without an Ensemble has a store's volume. The next pod must wait, because a kubelet
+ * True if a pod without an Ensemble has a store's volume. The next pod must wait, because a kubelet
  * gives a volume only to the group of the first pod that mounts it.
  */
 export function isBeingListed({ cache }: BackupTools, store: string, namespace: string): boolean {

@@ -94,7 +94,7 @@ export interface Parent {
   readonly name: string;
   readonly namespace: string;
   readonly uid: string;
-  /** What the user wants on all of its children. */
+  /** The user's labels and annotations for all of its children. */
   readonly common?: CommonMetadata | undefined;
 }
 

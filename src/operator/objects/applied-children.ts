@@ -56,7 +56,7 @@ export function marked(manifest: Manifest): Manifest {
   return { ...manifest, metadata: { ...manifest.metadata, annotations } };
 }
 
-/** Whether all of the operator's fields of an object count as applied. */
+/** True if all of the operator's fields of an object count as applied. */
 export function isMarked(object: KubeObject): boolean {
   return annotationsOf(object)[MARK]?.startsWith(MARK_PREFIX) === true;
 }

@@ -31,7 +31,7 @@ export function isOwnedBy(object: KubeObject, uid: string): boolean {
   return ownersOf(object).some((owner) => owner.uid === uid);
 }
 
-/** Whether an object has the wanted child's owner, or has its labels and no owner. */
+/** True if an object has the wanted child's owner, or has its labels and no owner. */
 export function isOurs(object: KubeObject, wanted: Wanted): boolean {
   const { uid, labels } = identityOf(wanted);
   if (ownersOf(object).length > 0) return isOwnedBy(object, uid);

@@ -194,7 +194,7 @@ export interface ObservedClaim {
   readonly growth: ClaimGrowth;
   /** True if the user has asked to move the member, which gives up this volume. */
   readonly isToMove?: boolean;
-  /** Whether its volume would outlive it; absent if the operator cannot bring that about. */
+  /** True if its volume would outlive it; absent if the operator cannot bring that about. */
   readonly isKept?: boolean | undefined;
   /** The id of the ensemble's first voting member, also marked there; 1 unless it was imported. */
   readonly firstSid: number;
@@ -304,13 +304,13 @@ export interface ObservedNode {
 /** The volumes that a member had before its claims were deleted. */
 export interface FormerVolumes {
   readonly isNodeReady: boolean;
-  /** Whether the member's next claims get them. */
+  /** True if the member's next claims get them. */
   readonly isRecalled: boolean;
 }
 
 /** A pod that finds out whether a node can run a member. */
 export interface ObservedProbe {
-  /** What it was asked; empty if the specification has changed since. */
+  /** Its question; empty if the specification has changed since. */
   readonly question: string;
   readonly hasRun: boolean;
   /** Why it has not, in the words of Kubernetes; null if that is unknown. */

@@ -69,7 +69,7 @@ export interface EnsembleWanted {
   readonly recovery: RecoveryConsent | null;
   /** The time after which a member on a lost node is replaced. @default null, for never */
   readonly replaceAfterMs?: number | null;
-  /** Whether a replacement may leave the quorum dependent on one place. @default false */
+  /** True if a replacement may leave the quorum dependent on one place. @default false */
   readonly allowsCrowding?: boolean;
   /** How long a new pod may wait for a node, while the former volume could serve. @default ever */
   readonly progressDeadlineMs?: number;

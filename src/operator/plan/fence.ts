@@ -12,7 +12,7 @@ export function isFencedByAny({ observed }: EnsembleView, uid: string | null): b
   return uid !== null && observed.members.some(({ report }) => report?.fenced?.includes(uid));
 }
 
-/** Whether the replacement of a member's pod has begun. A pod's own fence does not show that. */
+/** True if the replacement of a member's pod has begun. A pod's own fence does not show that. */
 export function isFencedByOthers(
   { observed }: EnsembleView,
   { sid, pod }: ObservedMember,

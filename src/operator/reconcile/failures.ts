@@ -2,7 +2,7 @@
 import { KubeError } from "../../kube/index.ts";
 import { OperatorError } from "../operator-error.ts";
 
-/** Whether the state differs from what was observed, so that the operator must look again. */
+/** True if the state differs from what was observed, so that the operator must look again. */
 export function isOvertaken(error: unknown): boolean {
   const codes = ["CONFLICT", "ALREADY_EXISTS", "NAMESPACE_TERMINATING"];
   return error instanceof KubeError && codes.includes(error.code);

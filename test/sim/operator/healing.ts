@@ -17,7 +17,7 @@ import { openStage, type RunRequest, type Stage } from "./simulation.ts";
 export const NO_WORSE = "healing never loses a quorum that waiting keeps";
 export const NO_CROWD = "no voter is healed into a majority";
 
-/** What happens in one tick: nodes die, are cut off, fill up, or recover from that. */
+/** The faults of one tick: nodes die, are cut off, fill up, or recover from that. */
 type Fault = readonly [node: number, kind: "dead" | "cut" | "full" | "well"];
 
 const ROUNDS = 4;

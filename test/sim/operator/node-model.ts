@@ -87,7 +87,7 @@ export class NodeModel {
   readonly moving = new WeakSet<Claim>();
   readonly kept = new Map<number, Kept>();
   readonly probes = new Map<number, Probe>();
-  /** What no two voters may share now. */
+  /** The place that no two voters may share now. */
   apart: NodeOptions["apart"] = null;
   readonly #kube: KubeObjects;
   readonly #ensemble: EnsembleModel;

@@ -19,12 +19,15 @@ export interface NodeOptions {
   readonly lastUnfitRevision: number;
   /** Whether a node stays away after the troubles, until its members are replaced. */
   readonly losesNodeLast: boolean;
-  /** What no two voters may share, by a required anti-affinity; null if they only prefer not to. */
+  /**
+   * The place that no two voters may share, by a required anti-affinity; null if they only prefer
+   * not to.
+   */
   readonly apart: "node" | "zone" | null;
   /** A node has no room for another pod, or has it again. */
   readonly fullChance: number;
   readonly allowsCrowding: boolean;
-  /** Whether the operator has the right to change volumes. */
+  /** True if the operator has the right to change volumes. */
   readonly canKeepVolumes: boolean;
 }
 

@@ -58,7 +58,7 @@ export class NodeRules {
     throw new Violation(DATA_STAYS, `Only ${keeping.join()} serve without ${sid}`);
   }
 
-  /** Whether a member's claim can go without a loss: its volume is kept, or the kept one counts. */
+  /** True if a member's claim can go without a loss: its volume is kept, or the kept one counts. */
   hasSpareVolume(sid: number): boolean {
     const { nodes, claims } = this.#kube;
     return nodes.isKept(sid) || (nodes.kept.has(sid) && claims.get(sid)?.disk.isWhole !== true);

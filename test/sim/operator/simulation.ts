@@ -323,7 +323,7 @@ class Simulation {
           (claims.get(sid)?.capacity ?? 0) >= spec.volumeSize,
       );
     if (!isThere || !this.#kube.tls.isAsWanted()) return false;
-    // A move waits for ever if there are too few voters.
+    // A move waits forever if there are too few voters.
     const { kept, moving } = this.#kube.nodes;
     if ([...kept.keys()].some((sid) => !moving.has(claims.get(sid)!))) return false;
     if (retention.whenScaled === "Delete" && claims.size > all.length) return false;

@@ -24,7 +24,7 @@ interface Note {
 
 export interface KeptVolume extends Note {
   readonly object: KubeObject;
-  /** Whether it waits for the next claim of its former claim's name. */
+  /** True if it waits for the next claim of its former claim's name. */
   readonly isRecalled: boolean;
 }
 

@@ -130,7 +130,7 @@ export function isOutgrown(set: KubeObject | undefined, ensemble: Ensemble): boo
   });
 }
 
-/** Whether a StatefulSet creates claims with another `commonMetadata` than is wanted. */
+/** True if a StatefulSet creates claims with another `commonMetadata` than is wanted. */
 export function isMislabelled(set: KubeObject | undefined, { spec }: Ensemble): boolean {
   const { claimMetadata } = claimTemplatesOf(set);
   // What a webhook has added does not count, because it would be added again.

@@ -44,7 +44,7 @@ export class FakeCluster {
   addressOf = (index: number): string => `10.0.0.${index}`;
   /** Returns the node of a new pod; null if no node takes it. @default pods run without a node */
   nodeOf: (pod: string) => string | null | undefined = () => undefined;
-  /** Whether a node takes the pod of a probe. */
+  /** True if a node takes the pod of a probe. */
   hasRoom = true;
   #addresses = 0;
   #volumes = 0;
