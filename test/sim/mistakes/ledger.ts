@@ -4,7 +4,8 @@
  * - `served`, or
  * - `consented`: a person has accepted its loss, and a disk still has it, or
  * - `kept`: `status` is not WELL, and a disk has it, in use or set aside, or
- * - `reported`: a mistake has destroyed its last copy, and `status` is not WELL, or
+ * - `reported`: `status` is not WELL, and a mistake has destroyed the last copy, or a quorum's
+ *   copies while no server with another copy knew it to be committed, or
  * - `unknowable`: after a change of disks by hand, a quorum lacks it and has no sign of that, and
  *   no other server knows it to be committed, or
  * - `purged`: one does, but the log of that quorum's leader no longer reaches back to it.
@@ -26,6 +27,8 @@ interface Write {
   isDestroyed?: boolean;
   /** Whether a quorum could then elect a leader without it, by the rules of Zab. */
   isExposed?: boolean;
+  /** The servers that still had it in use then. */
+  holders?: readonly Member[];
   /** Whether a leader has then searched its log in vain for a learner that had it. */
   isBeyondLog?: boolean;
   /** The clauses that have applied to it. */
@@ -109,6 +112,7 @@ export class Ledger {
         count(after) < count(before) || (stored.has(write.path) && !left.has(write.path));
       if (!write.isHarmed) continue;
       const holders = members.filter((_, index) => after[index]!.has(write.path));
+      write.holders = holders;
       write.isDestroyed ||= holders.length === 0;
       isForked ||= this.#isExposed(write, holders, voters);
       write.isExposed ||= this.#isExposed(write, holders, voters);
@@ -162,6 +166,8 @@ export class Ledger {
     if (!isWell && isDestroyed === true) return "reported";
     const isWitness = ({ known }: Member): boolean => known.has(path) && isDestroyed !== true;
     if (isExposed === true && !this.#members.some(isWitness)) return "unknowable";
+    if (!isWell && isExposed === true && write.holders?.some(isWitness) === false)
+      return "reported";
     if (write.isBeyondLog === true) return "purged";
     const rule = isConsented === true ? "what is given up is set aside" : "writes are kept";
     const where = isStored ? "only a disk has it" : "no disk has it";
