@@ -4,6 +4,8 @@
 # The base gives Debian and the user `node`; the runtime itself is the one of package-lock.json,
 # so that the image runs on exactly the Node.js that the tests ran on.
 ARG BASE_IMAGE=official
+# A base for another processor, together with NODE_ARCH. Only the stage `system` is emulated then.
+ARG SYSTEM_IMAGE=${BASE_IMAGE}
 
 # A stage of its own, because Dependabot does not read arguments.
 FROM node:24-bookworm-slim AS official
@@ -25,7 +27,15 @@ RUN npm ci --omit=dev --omit=optional --no-audit --no-fund \
     -o -name '*.bare' \) ! -iname '*licen[cs]e*.md' ! -iname 'notice*.md' -delete \
   && find node_modules -type d -empty -delete
 
-FROM ${BASE_IMAGE} AS system
+FROM ${BASE_IMAGE} AS runtime
+WORKDIR /runtime
+COPY package-lock.json ./
+ARG NODE_ARCH
+RUN version=$(node -p "require('./package-lock.json').packages['node_modules/node'].version") \
+  && npm pack --silent "node-linux-${NODE_ARCH:-$(node -p process.arch)}@$version" \
+  && tar -xzf ./*.tgz --no-same-owner package/bin/node package/LICENSE
+
+FROM ${SYSTEM_IMAGE} AS system
 # These programs are for the health checks that people have written for ZooKeeper's images.
 # Node.js has its own certificate authorities; those of the base may be the builder's.
 RUN apt-get update -qq \
@@ -44,8 +54,8 @@ RUN ln -s /opt/ensemble/dist/main/ensemble.js /usr/local/bin/ensemble \
 # A copy, because the layers of the base would keep what the stage above has removed.
 FROM scratch AS image
 COPY --from=system / /
-COPY --from=build /build/node_modules/node/bin/node /usr/local/bin/node
-COPY --from=build /build/node_modules/node/node_modules/node-linux-*/LICENSE /usr/local/share/doc/node/
+COPY --from=runtime /runtime/package/bin/node /usr/local/bin/node
+COPY --from=runtime /runtime/package/LICENSE /usr/local/share/doc/node/
 WORKDIR /opt/ensemble
 ENV NODE_ENV=production ENSEMBLE_IN_IMAGE=true \
   PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin

@@ -51,6 +51,7 @@ slice compat-backups "${vitest[@]}" test/compat/{backup*,mirror,past-server,rest
 slice compat-tools "${vitest[@]}" test/compat/{admin-server,console-*,doctor,figures,four-letter-words}.test.ts \
   test/compat/{inspect,java-cli,rebalance,shell,status,telegraf}.test.ts
 slice compose "${vitest[@]}" test/compat/containers/compose.test.ts
+slice arm64 "${vitest[@]}" test/compat/containers/arm64.test.ts
 slice gitops "${vitest[@]}" test/compat/gitops.test.ts
 slice alerts "${vitest[@]}" test/compat/alerts/*.test.ts
 slice zookeeper "${vitest[@]}" test/compat/zookeeper-tests.test.ts

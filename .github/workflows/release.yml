@@ -64,8 +64,11 @@ jobs:
           version=${GITHUB_REF_NAME#v}
           skopeo login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
           for tag in "$version" "$version-root"; do
-            skopeo copy --preserve-digests "oci-archive:release/ensemble-image-$tag.tar" \
-              "docker://ghcr.io/${GITHUB_REPOSITORY,,}:$tag"
+            name=docker://ghcr.io/${GITHUB_REPOSITORY,,}:$tag
+            skopeo copy --preserve-digests "oci-archive:release/ensemble-image-$tag.tar" "$name-amd64"
+            skopeo copy --preserve-digests "oci-archive:release/ensemble-image-$tag-arm64.tar" "$name-arm64"
+            buildah manifest create "list-$tag" "$name-amd64" "$name-arm64"
+            buildah manifest push --format v2s2 "list-$tag" "$name"
           done
       - name: Draft the release
         run: |

@@ -17,8 +17,8 @@ build_image() { buildah build --isolation chroot --pull-never --format docker "$
 # build_on_base DIR NAME [OPTION...]: builds a Dockerfile that has the argument BASE_IMAGE
 build_on_base() { build_image --build-arg "BASE_IMAGE=$base_image" -t "localhost/$2" "${@:3}" "$1"; }
 
-# make_base_image FOLDER: makes $base_image from Debian's packages, with its files in FOLDER
-make_base_image() {
+# make_root FOLDER [OPTION OF mmdebstrap...]: writes Debian's files to FOLDER/rootfs.tar
+make_root() {
   # Without the hook for /usr, Debian would install all of Perl to merge it.
   # shellcheck disable=SC2016 # mmdebstrap sets $1
   mmdebstrap --quiet --variant=minbase --include=ca-certificates,libstdc++6 \
@@ -27,7 +27,12 @@ make_base_image() {
     --dpkgopt='path-exclude=/usr/share/info/*' \
     --hook-dir=/usr/share/mmdebstrap/hooks/merged-usr \
     --customize-hook='truncate --size 0 "$1/etc/hostname" "$1/etc/resolv.conf"' \
-    bookworm "$1/rootfs.tar"
+    "${@:2}" bookworm "$1/rootfs.tar"
+}
+
+# make_base_image FOLDER: makes $base_image from Debian's packages, with its files in FOLDER
+make_base_image() {
+  make_root "$1"
   cp "$(node -p process.execPath)" "$1/node"
   cp -r "$(dirname "$(readlink -f "$(command -v npm)")")/.." "$1/npm"
   cp /etc/ssl/certs/ca-certificates.crt "$1"

@@ -5,9 +5,10 @@ import { tmpdir } from "node:os";
 import { EnsembleError, formatBytes } from "../../src/base/index.ts";
 import { manifest } from "../../src/system/installation.ts";
 import { findStaleFiles } from "../generate/version-marks.ts";
+import type { Architecture } from "./files.ts";
 
 const PROGRAMS = ["git", "npm", "tar", "gzip", "unshare", "buildah", "mmdebstrap"];
-const WORK_BYTES = 6e9;
+const WORK_BYTES = 8e9;
 const CHANGES_SHOWN = 10;
 
 /** Flags of `unshare`. All mounts and processes of the image's build end with the first one. */
@@ -18,12 +19,20 @@ function ask(program: string, ...args: string[]) {
 }
 
 /** Returns the commit to release. @throws EnsembleError with all obstacles. */
-export function checkMachine(): string {
+export function checkMachine(architectures: readonly Architecture[]): string {
   const missing = PROGRAMS.filter((program) => ask(program, "--version").error !== undefined);
   const obstacles = missing.length > 0 ? [`These programs are missing: ${missing.join(", ")}`] : [];
   if (!missing.includes("git")) obstacles.push(...checkCheckout());
   if (!missing.includes("unshare") && ask("unshare", ...APART, "true").status !== 0) {
     obstacles.push("The image needs root, with the right to mount: 'unshare --mount' was refused");
+  }
+  const own = process.arch === "x64" ? "amd64" : process.arch;
+  for (const name of architectures.filter((name) => name !== own)) {
+    if (ask("arch-test", name).status === 0) continue;
+    obstacles.push(
+      `This machine cannot run programs for ${name}. Install arch-test, qemu-user-static and ` +
+        `binfmt-support, and run 'update-binfmts --enable'. Or add --arch ${own}`,
+    );
   }
   const stale = findStaleFiles(manifest.version);
   if (stale.length > 0) {

@@ -11,6 +11,8 @@ const { version } = manifest;
 export const FILES = {
   image: `ensemble-image-${version}.tar`,
   rootImage: `ensemble-image-${version}-root.tar`,
+  armImage: `ensemble-image-${version}-arm64.tar`,
+  armRootImage: `ensemble-image-${version}-root-arm64.tar`,
   compose: "compose.yaml",
   changelog: "CHANGELOG.md",
   operatorChart: `ensemble-operator-chart-${version}.tgz`,
@@ -24,6 +26,23 @@ export const FILES = {
   sbom: "sbom.cdx.json",
   checksums: "SHA256SUMS",
 } as const;
+
+/** The archives of the Dockerfile's two stages, for each processor. */
+export const IMAGES = {
+  amd64: { image: FILES.image, root: FILES.rootImage },
+  arm64: { image: FILES.armImage, root: FILES.armRootImage },
+} as const;
+
+export type Architecture = keyof typeof IMAGES;
+
+export const ARCHITECTURES: readonly Architecture[] = ["amd64", "arm64"];
+
+/** Returns the files of a release that has images only for these processors. */
+export function listFiles(architectures: readonly Architecture[]): string[] {
+  const others = ARCHITECTURES.filter((name) => !architectures.includes(name));
+  const absent: string[] = others.flatMap((name) => Object.values(IMAGES[name]));
+  return Object.values(FILES).filter((file) => !absent.includes(file));
+}
 
 /** The single file is the plugin under this name. */
 export const PLUGIN_PROGRAM = "kubectl-ensemble.mjs";

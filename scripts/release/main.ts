@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { EnsembleError, errnoOf, formatBytes, messageOf } from "../../src/base/index.ts";
 import { manifest } from "../../src/system/installation.ts";
 import { checkMachine } from "./check-machine.ts";
-import { FILES } from "./files.ts";
+import { listFiles } from "./files.ts";
 import { USAGE, readOptions, type ReleaseOptions } from "./options.ts";
 import { TargetFolder } from "./target-folder.ts";
 import { writeRelease } from "./write-release.ts";
@@ -21,7 +21,7 @@ for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
 for (const stream of [process.stdout, process.stderr]) stream.on("error", () => undefined);
 
 async function release({ folder, ...options }: ReleaseOptions): Promise<void> {
-  const commit = checkMachine();
+  const commit = checkMachine(options.architectures);
   const target = new TargetFolder(folder);
   try {
     const work = mkdtempSync(join(tmpdir(), "ensemble-release-"));
@@ -38,7 +38,7 @@ async function release({ folder, ...options }: ReleaseOptions): Promise<void> {
     throw error;
   }
   console.log(`Wrote ${folder}:`);
-  for (const name of Object.values(FILES)) {
+  for (const name of listFiles(options.architectures)) {
     console.log(`${formatBytes(statSync(join(folder, name)).size).padStart(11)}  ${name}`);
   }
 }

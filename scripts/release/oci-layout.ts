@@ -2,7 +2,7 @@
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { assertDefined } from "../../src/base/index.ts";
-import { sha256 } from "./files.ts";
+import { sha256, type Architecture } from "./files.ts";
 import { splitRepository } from "./options.ts";
 
 interface Descriptor {
@@ -20,6 +20,8 @@ export interface ImageFacts {
   readonly tag: string;
   /** In Docker's form. buildah drops it when it converts the image. */
   readonly healthcheck: object;
+  /** buildah names the builder's. */
+  readonly architecture: Architecture;
 }
 
 /** Podman 4 reads a health check only from an image with Docker's media types. */
@@ -32,7 +34,8 @@ const TYPES = {
 const pathOf = ({ digest }: Descriptor): string => `blobs/${digest.replace(":", "/")}`;
 
 /** Adds the health check, the name, and the list that older versions of `docker load` read. */
-export function completeLayout(layout: string, { repository, tag, healthcheck }: ImageFacts): void {
+export function completeLayout(layout: string, facts: ImageFacts): void {
+  const { repository, tag, healthcheck, architecture } = facts;
   const read = (file: string): unknown => JSON.parse(readFileSync(join(layout, file), "utf8"));
   const write = (file: string, value: object): void => {
     writeFileSync(join(layout, file), JSON.stringify(value));
@@ -51,6 +54,7 @@ export function completeLayout(layout: string, { repository, tag, healthcheck }:
   const settings = read(pathOf(manifest.config)) as { config: object };
   const config = replace(manifest.config, {
     ...settings,
+    architecture,
     config: { ...settings.config, Healthcheck: healthcheck },
   });
   const name = `${fullName(repository)}:${tag}`;

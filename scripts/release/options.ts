@@ -2,6 +2,7 @@
 import { resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { EnsembleError, messageOf, wrongValue } from "../../src/base/index.ts";
+import { ARCHITECTURES, type Architecture } from "./files.ts";
 
 export interface ReleaseOptions {
   readonly folder: string;
@@ -9,15 +10,17 @@ export interface ReleaseOptions {
   readonly repository: string;
   /** Where the folder's files will be served, with a `/` at its end; empty if that is not known. */
   readonly downloadUrl: string;
+  readonly architectures: readonly Architecture[];
 }
 
-export const USAGE = `Usage: npm run release -- DIR [--image NAME] [--download-url URL]
+export const USAGE = `Usage: npm run release -- DIR [--image NAME] [--download-url URL] [--arch NAME]
 
 Writes everything that users install to DIR, which must be empty or new.
 
   --image NAME        the image's name without a tag, for the archive, the chart and the
                       manifests (default: ensemble)
-  --download-url URL  where you will serve the files of DIR, for krew's manifest`;
+  --download-url URL  where you will serve the files of DIR, for krew's manifest
+  --arch NAME         builds the image only for amd64 or arm64 (default: both)`;
 
 const HOST = /^[\da-z][\d.a-z-]*(?::\d+)?$/iu;
 const PART = /^[\da-z]+(?:(?:[._]|__|-+)[\da-z]+)*$/u;
@@ -30,14 +33,16 @@ export function readOptions(args: readonly string[], cwd: string): ReleaseOption
   if (folder === "" || others.length > 0) {
     throw new EnsembleError("usage", `Expected one folder\n\n${USAGE}`);
   }
-  const { image = "ensemble", "download-url": url } = values;
+  const { image = "ensemble", "download-url": url, arch } = values;
   const { host, parts } = splitRepository(image);
   if ((host !== null && !HOST.test(host)) || !parts.every((part) => PART.test(part))) {
     const expected = "a name in lower case without a tag, such as registry.example.com/ensemble";
     throw wrongValue("--image", image, expected);
   }
   const downloadUrl = url === undefined ? "" : readUrl(url);
-  return { folder: resolve(cwd, folder), repository: image, downloadUrl };
+  const architectures = ARCHITECTURES.filter((name) => name === (arch ?? name));
+  if (architectures.length === 0) throw wrongValue("--arch", arch ?? "", "amd64 or arm64");
+  return { folder: resolve(cwd, folder), repository: image, downloadUrl, architectures };
 }
 
 /** The first part names a registry if it has a dot or a port, or is `localhost`. */
@@ -51,6 +56,7 @@ function parse(args: readonly string[]) {
   const options = {
     image: { type: "string" },
     "download-url": { type: "string" },
+    arch: { type: "string" },
     help: { type: "boolean", short: "h" },
   } as const;
   try {

@@ -6,6 +6,7 @@ import { manifest } from "../../src/system/installation.ts";
 import { APART } from "./check-machine.ts";
 import {
   FILES,
+  IMAGES,
   NAMING_IMAGE,
   PLUGIN_PROGRAM,
   formatChecksums,
@@ -66,18 +67,19 @@ async function writeImage(job: Job): Promise<void> {
   const labels = Object.entries({ title: "Ensemble", version, revision: job.commit }).map(
     ([name, value]) => `--label=org.opencontainers.image.${name}=${value}`,
   );
-  await run(job, "unshare", ...APART, "scripts/image/build-fresh.sh", ".", work, ...labels);
-  for (const [stage, tag, file] of [
-    ["image", version, FILES.image],
-    ["root", `${version}-root`, FILES.rootImage],
-  ] as const) {
-    const built = JSON.parse(readFileSync(join(work, `${stage}.json`), "utf8")) as {
-      Docker: { config: { Healthcheck?: object } };
-    };
-    const healthcheck = assertDefined(built.Docker.config.Healthcheck, "Expected a HEALTHCHECK");
-    const layout = join(work, `${stage}-layout`);
-    completeLayout(layout, { repository: job.repository, tag, healthcheck });
-    await pack(job, file, layout, ...readdirSync(layout));
+  const script = ["scripts/image/build-fresh.sh", ".", work, job.architectures.join(" ")];
+  await run(job, "unshare", ...APART, ...script, ...labels);
+  for (const architecture of job.architectures) {
+    for (const stage of ["image", "root"] as const) {
+      const layout = join(work, `${stage}-${architecture}`);
+      const built = JSON.parse(readFileSync(`${layout}.json`, "utf8")) as {
+        Docker: { config: { Healthcheck?: object } };
+      };
+      const healthcheck = assertDefined(built.Docker.config.Healthcheck, "Expected a HEALTHCHECK");
+      const tag = stage === "root" ? `${version}-root` : version;
+      completeLayout(layout, { repository: job.repository, tag, healthcheck, architecture });
+      await pack(job, IMAGES[architecture][stage], layout, ...readdirSync(layout));
+    }
   }
   console.log("Built the image");
 }

@@ -21,19 +21,26 @@ const SHA256_OF_ABC = "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f
 
 describe("The command line", () => {
   test("names no host unless it is given one", () => {
-    const plain = { folder: "/a/out", repository: "ensemble", downloadUrl: "" };
+    const plain = {
+      folder: "/a/out",
+      repository: "ensemble",
+      downloadUrl: "",
+      architectures: ["amd64", "arm64"],
+    };
     expect(readOptions(["out"], "/a")).toEqual(plain);
     const flags = ["--image", "example.com:5000/a-b/c", "--download-url", "https://example.com/v1"];
-    expect(readOptions(["/out", ...flags], "/a")).toEqual({
+    expect(readOptions(["/out", ...flags, "--arch", "arm64"], "/a")).toEqual({
       folder: "/out",
       repository: "example.com:5000/a-b/c",
       downloadUrl: "https://example.com/v1/",
+      architectures: ["arm64"],
     });
   });
 
   test.each([
     [[], "Expected one folder"],
     [["a", "b"], "Expected one folder"],
+    [["a", "--arch", "x64"], "--arch is 'x64': expected amd64 or arm64"],
     [["a", "--imag", "b"], "Unknown option '--imag'"],
     ...["", "ensemble:1", "Ensemble", "a//b", "a/b@sha256:0", "https://example.com/a"].map(
       (name): [string[], string] => [["a", "--image", name], `--image is '${name}': expected`],
@@ -124,9 +131,17 @@ test.each([
   const manifests = [put({ config: put({ config: { User: "1" } }), layers })];
   writeFileSync(join(layout, "index.json"), JSON.stringify({ manifests }));
 
-  completeLayout(layout, { repository, tag: "1", healthcheck: { Test: ["CMD", "a"] } });
+  completeLayout(layout, {
+    repository,
+    tag: "1",
+    healthcheck: { Test: ["CMD", "a"] },
+    architecture: "arm64",
+  });
 
-  const config = describeBlob({ config: { User: "1", Healthcheck: { Test: ["CMD", "a"] } } });
+  const config = describeBlob({
+    config: { User: "1", Healthcheck: { Test: ["CMD", "a"] } },
+    architecture: "arm64",
+  });
   const docker = "application/vnd.docker";
   const image = describeBlob({
     schemaVersion: 2,

@@ -6,7 +6,7 @@ import { mkdtempSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
-import { FILES } from "../../scripts/release/files.ts";
+import { ARCHITECTURES, FILES, listFiles } from "../../scripts/release/files.ts";
 import { ANY_PORTS, CommandRun } from "../integration/support/command-run.ts";
 import { installKrew } from "../support/installs/krew.ts";
 import { runCommand } from "../support/processes/run-command.ts";
@@ -36,7 +36,7 @@ const release = resolve(given ?? join(own, "release"));
 const pathOf = (file: keyof typeof FILES): string => join(release, FILES[file]);
 
 beforeAll(async () => {
-  const flags = ["--image", "localhost/released/ensemble"];
+  const flags = ["--image", "localhost/released/ensemble", "--arch", "amd64"];
   if (given === undefined)
     console.log(await must("npm", ["run", "release", "--", release, ...flags]));
   await loadImage(pathOf("image"));
@@ -94,7 +94,7 @@ async function expectService(ensemble: EnsembleOnCluster): Promise<void> {
 }
 
 test("the checksums cover every file, and the SBOM has the version", async () => {
-  const names = Object.values(FILES).toSorted();
+  const names = listFiles(given === undefined ? ["amd64"] : ARCHITECTURES).toSorted();
   expect(readdirSync(release).toSorted()).toEqual(names);
   const { stdout } = await runCommand("sha256sum", ["--check", FILES.checksums], { cwd: release });
   const others = names.filter((name) => name !== FILES.checksums);

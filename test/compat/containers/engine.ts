@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { dump } from "js-yaml";
 import { afterAll, beforeAll, onTestFinished } from "vitest";
-import { FILES } from "../../../scripts/release/files.ts";
+import { IMAGES, type Architecture } from "../../../scripts/release/files.ts";
 import { manifest } from "../../../src/system/installation.ts";
 import { eventually } from "../../support/eventually.ts";
 import { installApacheZooKeeper } from "../../support/installs/apache-zookeeper.ts";
@@ -40,27 +40,34 @@ export function podman(...args: string[]) {
   return runCommand("podman", ["--url", url, ...args], { timeoutMs, allowFailure: true });
 }
 
+function local(...args: string[]) {
+  return runCommand("podman", [...STORE, ...args], { env, timeoutMs });
+}
+
+async function buildOriginals(): Promise<void> {
+  const contexts = [
+    `--build-context=runtime=${await installJavaRuntime()}`,
+    `--build-context=apache=${(await installApacheZooKeeper("3.9")).folder}`,
+  ];
+  for (const name of ["zookeeper", "bitnami", "confluent"]) {
+    const flags = ["--isolation=chroot", "--pull-never", `--build-arg=SYSTEM=${PLAIN}`];
+    const recipe = join(import.meta.dirname, "originals");
+    await local("build", ...flags, ...contexts, "--target", name, "-t", name, recipe);
+  }
+}
+
 /** Runs the engine for the tests of the calling file. */
-export function useEngine(): void {
+export function useEngine(architecture: Architecture = "amd64"): void {
   let stop = async (): Promise<unknown> => undefined;
   beforeAll(async () => {
     if (!existsSync(release)) {
-      await runCommand("npm", ["run", "release", "--", release], { timeoutMs: 15 * 60_000 });
+      const flags = [release, "--arch", architecture];
+      await runCommand("npm", ["run", "release", "--", ...flags], { timeoutMs: 15 * 60_000 });
     }
     writeFileSync(env.CONTAINERS_CONF, SETTINGS);
-    const local = (...args: string[]) =>
-      runCommand("podman", [...STORE, ...args], { env, timeoutMs });
-    for (const file of [FILES.image, FILES.rootImage])
+    for (const file of Object.values(IMAGES[architecture]))
       await local("load", "-i", join(release, file));
-    const contexts = [
-      `--build-context=runtime=${await installJavaRuntime()}`,
-      `--build-context=apache=${(await installApacheZooKeeper("3.9")).folder}`,
-    ];
-    for (const name of ["zookeeper", "bitnami", "confluent"]) {
-      const flags = ["--isolation=chroot", "--pull-never", `--build-arg=SYSTEM=${PLAIN}`];
-      const recipe = join(import.meta.dirname, "originals");
-      await local("build", ...flags, ...contexts, "--target", name, "-t", name, recipe);
-    }
+    if (architecture === "amd64") await buildOriginals();
     const service = ["podman", ...STORE, "system", "service", "--time=0", url];
     const words = ["--net", "sh", "-ec", 'ip link set lo up; exec "$@"', "sh", ...service];
     const child = spawn("unshare", words, { env: { ...process.env, ...env }, stdio: "ignore" });
