@@ -13,7 +13,7 @@ import type { MemoryLimit, LinkPacket, Notification, Standing } from "../wire/in
 import { settleHistory, standingOf } from "./branches/naming.ts";
 import { createContext } from "./create-context.ts";
 import { DiskOps } from "./disk-ops.ts";
-import { RoleSearch } from "./election/role-search.ts";
+import { RoleSearch, type FailedJoins } from "./election/role-search.ts";
 import type { Candidate, Vote } from "./election/vote.ts";
 import type { FeatureSet } from "./features.ts";
 import { addFences, isFenced } from "./fences.ts";
@@ -69,6 +69,15 @@ export class Peer {
     return this.#role === undefined && !this.#isFenced()
       ? (this.#search.rejection ?? rejection)
       : rejection;
+  }
+
+  get failedJoins(): FailedJoins | undefined {
+    return this.#search.failedJoins;
+  }
+
+  /** For how long the present attempt to join a leader has not advanced. */
+  get joinIdleMs(): number {
+    return this.#role instanceof Follower && !this.isServing ? this.#role.idleMs : 0;
   }
 
   /** This server's history, with its branch. */
@@ -233,6 +242,9 @@ export class Peer {
 
   receiveNotification(from: bigint, notification: Notification): void {
     if (this.#isFenced()) return;
+    const isGivenUp = from === this.leaderSid && notification.state === PeerState.looking;
+    if (isGivenUp && this.joinIdleMs > this.#context.timing.tickMs)
+      this.stepDown("The leader has given up");
     if (this.#role === undefined) {
       this.#search.receive(from, notification);
     } else {
@@ -407,8 +419,8 @@ export class Peer {
     this.#outbox.dropSnapshots();
     const undecided = role.undecided();
     this.#context.committedZxid = knownCommitted(this.#context);
+    this.#search.prepare(reason, role.designated, successor);
     this.#context.hasServed = false;
-    this.#search.prepare(role.designated, successor);
     this.#role = undefined;
     this.#vote = undefined;
     this.#reportRole(successor !== undefined, reason);

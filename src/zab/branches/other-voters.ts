@@ -24,12 +24,15 @@ interface Heard {
 export class OtherVoters {
   readonly #context: PeerContext;
   readonly #heard = new Map<bigint, Heard>();
+  /** When this server gave up the lead, because no quorum had joined it in time. */
+  #ledInVainMs = -Infinity;
 
   constructor(context: PeerContext) {
     this.#context = context;
   }
 
-  clear(): void {
+  clear(hasLedInVain: boolean): void {
+    this.#ledInVainMs = hasLedInVain ? this.#context.nowMs : -Infinity;
     this.#heard.clear();
   }
 
@@ -63,6 +66,7 @@ export class OtherVoters {
    */
   get mayStand(): boolean {
     const { volume } = this.#context;
+    if (this.#standsAside()) return false;
     if (volume.branch?.isAlone !== true && newOrigin(volume) === undefined) return true;
     const isSupporter = (heard: Heard): boolean =>
       heard.standing.lastZxid >= 0n && this.#fits(heard);
@@ -98,6 +102,19 @@ export class OtherVoters {
     } else if (isAccepted) giveWay(context);
     else return false;
     return true;
+  }
+
+  /**
+   * A leader that nobody could join would win again. So it waits to hear the others, and leaves the
+   * election to them for `initLimit` if they are a quorum that has all it knows to be committed.
+   */
+  #standsAside(): boolean {
+    const { nowMs, timing, committedZxid = 0n } = this.#context;
+    const sinceMs = nowMs - this.#ledInVainMs;
+    if (sinceMs >= timing.initLimitTicks * timing.tickMs) return false;
+    const isAble = (heard: Heard): boolean =>
+      heard.standing.lastZxid >= committedZxid && this.#fits(heard);
+    return sinceMs < 2 * timing.rebroadcastMinMs || this.#isQuorum(isAble, false);
   }
 
   #fits({ standing, state }: Heard): boolean {

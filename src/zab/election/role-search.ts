@@ -2,6 +2,7 @@
  * Finds a server's next role: by an election, or without one if the last leader has handed over or
  * a reconfiguration has named the next leader.
  */
+import { extendStreak, type Streak } from "../../base/index.ts";
 import { PeerState, type Notification } from "../../wire/index.ts";
 import { OtherVoters } from "../branches/other-voters.ts";
 import { identityConflict } from "../ensemble-identity.ts";
@@ -17,6 +18,12 @@ import type { Candidate, Vote } from "./vote.ts";
  */
 const QUICK_REJECTIONS_MAX = 3;
 
+/** The roles in a row that have ended before they served. */
+export interface FailedJoins extends Streak {
+  /** The leader of the last one, which may be this server. */
+  readonly leader: bigint;
+}
+
 export class RoleSearch {
   readonly #context: PeerContext;
   readonly #election: Election;
@@ -30,6 +37,9 @@ export class RoleSearch {
   /** The earliest time of the next election. */
   #beginAtMs = 0;
   #rejectionCount = 0;
+  /** The result of the last search. */
+  #found = { leader: 0n, atMs: 0 };
+  #failedJoins: FailedJoins | undefined;
 
   constructor(context: PeerContext) {
     this.#context = context;
@@ -50,20 +60,32 @@ export class RoleSearch {
     return this.#isElecting ? this.#election.votersMissed : [];
   }
 
+  get failedJoins(): FailedJoins | undefined {
+    return this.#context.hasServed ? undefined : this.#failedJoins;
+  }
+
   /** Number of the newest election. */
   get round(): bigint {
     return this.#election.round;
   }
 
-  /** Prepares the search after a role has ended. */
-  prepare(designated: bigint | undefined, successor: Successor | undefined): void {
-    const { nowMs, observers, rejection, timing } = this.#context;
+  /** Prepares the search after a role has ended. Call it while `hasServed` is still the role's. */
+  prepare(reason: string, designated: bigint | undefined, successor: Successor | undefined): void {
+    const { sid, nowMs, observers, rejection, timing, hasServed } = this.#context;
+    const { leader, atMs } = this.#found;
+    this.#failedJoins = hasServed
+      ? undefined
+      : { ...extendStreak(this.#failedJoins, reason, nowMs, atMs), leader };
+    const patienceMs = Math.min(
+      timing.initLimitTicks * timing.tickMs,
+      timing.epochWaitMs ?? Infinity,
+    );
     const isLost = successor === undefined && designated === undefined;
     const pauseMsMax = isLost ? observers.electionDelayMs : 0;
     this.#rejectionCount = rejection === undefined ? 0 : this.#rejectionCount + 1;
     const outMs = this.#rejectionCount > QUICK_REJECTIONS_MAX ? timing.tickMs : 0;
     this.#beginAtMs = nowMs + outMs + observerPauseMs(this.#context, pauseMsMax);
-    this.#others.clear();
+    this.#others.clear(!hasServed && leader === sid && nowMs - atMs >= patienceMs);
     this.#designated = designated;
     this.#successor = successor;
   }
@@ -117,6 +139,12 @@ export class RoleSearch {
    * @param isDiskIdle whether all that was given to the disk is durable.
    */
   advance(isDiskIdle: boolean): Candidate | undefined {
+    const found = this.#find(isDiskIdle);
+    if (found !== undefined) this.#found = { leader: found.leader, atMs: this.#context.nowMs };
+    return found;
+  }
+
+  #find(isDiskIdle: boolean): Candidate | undefined {
     if (!this.#isElecting) {
       if (!isDiskIdle || this.#context.nowMs < this.#beginAtMs) return undefined;
       const known = this.#takeDesignated() ?? this.#startElection();

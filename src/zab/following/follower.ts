@@ -104,6 +104,10 @@ export class Follower implements RoleMachine {
     return !this.#handshake.takesProgress;
   }
 
+  get idleMs(): number {
+    return this.#progress.idleMs;
+  }
+
   get epoch(): number {
     return this.#handshake.epoch;
   }

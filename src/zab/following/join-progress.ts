@@ -19,10 +19,14 @@ export class JoinProgress {
     this.#atMs = context.nowMs;
   }
 
+  get idleMs(): number {
+    return this.#context.nowMs - this.#atMs;
+  }
+
   /** Whether there has been no progress for too long. */
   get hasStalled(): boolean {
-    const { nowMs, timing } = this.#context;
-    return nowMs - this.#atMs > timing.initLimitTicks * timing.tickMs;
+    const { timing } = this.#context;
+    return this.idleMs > timing.initLimitTicks * timing.tickMs;
   }
 
   /** Notes that the leader begins to send its history. The leader knows this without a report. */
