@@ -5,7 +5,12 @@ import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { openArchive } from "../../src/backup/archive/open-archive.ts";
 import { findRanges } from "../../src/backup/archive/restorable-moments.ts";
 import { readMoment } from "../../src/backup/moments/read-moment.ts";
-import { createIdentity, readIdentity, readRecipients } from "../../src/backup/stores/seal-keys.ts";
+import {
+  createIdentity,
+  readIdentity,
+  readRecipients,
+  withChecksum,
+} from "../../src/backup/stores/seal-keys.ts";
 import { SealedStore } from "../../src/backup/stores/sealed-store.ts";
 import { readWhole } from "../../src/backup/stores/store.ts";
 import { drill } from "../../src/backup/upkeep/drill.ts";
@@ -230,6 +235,22 @@ describe("keys", () => {
   test("of the wrong kind are refused, with the file's name", async () => {
     const file = path.join(folder, "other");
     expect(() => readRecipients(path.join(folder, "one"))).toThrow("one' has a private key");
+    const key = withChecksum(await createIdentity(path.join(folder, "c")));
+    expect(readRecipients(key)[0]?.text).toBe(key.slice(0, -5));
+    const typos = Array.from(
+      { length: 42 },
+      (_, at) => key.slice(0, 7 + at) + (key[7 + at] === "A" ? "B" : "A") + key.slice(8 + at),
+    );
+    const isRefused = (text: string): boolean => {
+      try {
+        return readRecipients(text).length === 0;
+      } catch {
+        return true;
+      }
+    };
+    expect(typos.filter(isRefused)).toEqual(typos);
+    // A key of 0.2.0 has no checksum.
+    expect(typos.map((typo) => typo.slice(0, -5)).filter(isRefused).length).toBeGreaterThan(25);
     expect(() => readRecipients("x25519:short")).toThrow(
       "'x25519:short' in the command line is no",
     );

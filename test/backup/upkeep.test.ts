@@ -5,6 +5,7 @@ import { openArchive } from "../../src/backup/archive/open-archive.ts";
 import { createArchiverRegistry } from "../../src/backup/archiver/archiver-metrics.ts";
 import { ArchiverStatus, type ArchiverReport } from "../../src/backup/archiver/archiver-status.ts";
 import type { ArchiverEvent } from "../../src/backup/archiver/archiver.ts";
+import { prunedName } from "../../src/backup/names/object-names-format.ts";
 import { drill } from "../../src/backup/upkeep/drill.ts";
 import { Schedule } from "../../src/backup/upkeep/schedule.ts";
 import type { UpkeepEvent } from "../../src/backup/archiver/upkeep-event.ts";
@@ -84,6 +85,29 @@ describe("Upkeep", () => {
     const restarted = start({ schedule: new Schedule("0 * * * *", "UTC") });
     expect(await restarted()).toEqual(["drilled"]);
     expect(await restarted()).toEqual([]);
+  });
+
+  test("goes on drilling after a clock was a year ahead", async () => {
+    const look = start({ retention: { keepMs: 48 * HOUR_MS, daily: 0, weekly: 0, monthly: 0 } });
+    follow();
+    nowMs += 365 * 24 * HOUR_MS;
+    expect(await look()).toContain("drilled");
+    nowMs = START_MS + HOUR_MS;
+    expect(status.report().lastVerifiedTime).toBeNull();
+    expect(await look()).toContain("drilled");
+    expect(status.report().lastVerifiedTime).toBe("2026-12-01T01:00:00.000Z");
+    expect(await look()).toEqual([]);
+  });
+
+  test("counts no gap where a retention has removed the log", async () => {
+    for (const count of [6, 7, 8]) history.create(`/n${count}`, count);
+    await history.addBase();
+    follow();
+    await status.refresh();
+    expect(status.gapCount).toBe(1);
+    await history.store.create(prunedName("demo", history.zxid), [Buffer.from("{}")]);
+    await status.refresh();
+    expect(status.report().gaps).toEqual([]);
   });
 
   test("drills after enough transactions", async () => {
@@ -190,6 +214,9 @@ test("the server reports probes, metrics and the status", async () => {
     lastBaseTime: null,
     lastVerifiedTime: null,
     lastError: null,
+    failedAttempts: 0,
+    failingSince: null,
+    problems: ["The archiver does not follow the ensemble yet"],
     drillAgeSeconds: 0,
     nodeCount: null,
     sizeBytes: null,

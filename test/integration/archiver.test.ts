@@ -1,5 +1,5 @@
 /** An archiver that looks after its archive, beside real servers. */
-import { mkdtempSync, readdirSync, rmSync } from "node:fs";
+import { mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
@@ -37,6 +37,42 @@ test("an archiver without the private key takes its bases from the ensemble", as
   await archiver.match(/^Base of [^]*^Base of /mu);
   const status = (await (await fetch(url)).json()) as ArchiverReport;
   expect(status).toMatchObject({ following: true, lastVerifiedTime: null, lastError: null });
+});
+
+test("an archiver with a new key is ready when that key alone restores", async () => {
+  for (const key of ["old.key", "new.key"]) {
+    const keys = new CommandRun(folder, "backup", "keygen", key);
+    expect(await keys.exit).toBe(0);
+    const flags = [
+      "-s",
+      ensemble.connectString(),
+      "--recipient",
+      keys.output.trim(),
+      "--health-port",
+      "0",
+    ];
+    const archiver = new CommandRun(folder, "backup", "archive", "rekeyed", ...flags);
+    const [, url = ""] = await archiver.match(/^Status: (\S+)status$/mu);
+    await eventually("it is ready", async () => (await fetch(`${url}readyz`)).ok, 60_000);
+    archiver.child.kill();
+    expect(await archiver.exit).toBe(0);
+    const restore = new CommandRun(folder, "restore", "rekeyed", `${key}.data`, "--identity", key);
+    expect(await restore.exit, restore.output).toBe(0);
+  }
+});
+
+test("an archiver that can never write exits with the cause", async () => {
+  writeFileSync(path.join(folder, "file"), "");
+  const archiver = new CommandRun(
+    folder,
+    "backup",
+    "archive",
+    "file/archive",
+    "-s",
+    ensemble.connectString(),
+  );
+  expect(await archiver.exit).toBe(1);
+  expect(archiver.output).toMatch(/^ensemble: .*file\/archive/mu);
 });
 
 test("an archiver proves its archive by itself, and goes on archiving meanwhile", async () => {

@@ -47,7 +47,7 @@ test(
   async () => {
     const archive = `s3://backups/zk?endpoint=${s3.endpoint}`;
     const keygen = await run("backup", "keygen", "private.pem");
-    expect(keygen.output).toMatch(/^x25519:\S{43}\n$/u);
+    expect(keygen.output).toMatch(/^x25519:\S{43}\.\S{4}\n$/u);
     writeFileSync(path.join(folder, "readers"), keygen.output);
     const follow = ["archive", archive, "-s", ensemble.connectString(), "--recipient", "readers"];
 

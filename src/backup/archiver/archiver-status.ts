@@ -2,13 +2,26 @@
  * The state of an archiver's work, from its events and from the archive. Probes, Prometheus and the
  * operator read it.
  */
-import { hideSecrets, type Clock } from "../../base/index.ts";
+import {
+  describeStreak,
+  extendStreak,
+  hideSecrets,
+  type Clock,
+  type Streak,
+} from "../../base/index.ts";
 import { LIMITS } from "../../health/index.ts";
 import { zxidCounter, zxidEpoch } from "../../wire/index.ts";
-import type { Manifest } from "../archive/manifest-format.ts";
+import type { Archive } from "../archive/archive.ts";
+import { partsOf, type Manifest } from "../archive/manifest-format.ts";
 import { openArchive } from "../archive/open-archive.ts";
-import { findRanges, usableBases, type MomentRange } from "../archive/restorable-moments.ts";
-import type { Moment } from "../names/moment.ts";
+import {
+  chainFrom,
+  findRanges,
+  usableBases,
+  type MomentRange,
+} from "../archive/restorable-moments.ts";
+import { BackupError } from "../backup-error.ts";
+import { isFuture, type Moment } from "../names/moment.ts";
 import type { ArchiveStore } from "../stores/store.ts";
 import type { ArchiverEvent } from "./archiver.ts";
 import type { ArchiverTask, UpkeepEvent } from "./upkeep-event.ts";
@@ -27,10 +40,18 @@ export interface ArchiverReport {
   /** Since the last good drill, or since the start if there was none. */
   readonly drillAgeSeconds: number;
   readonly lastError: string | null;
+  /** How often its task has failed in a row, and since when. */
+  readonly failedAttempts: number;
+  readonly failingSince: string | null;
+  /** Why `/readyz` fails. */
+  readonly problems: readonly string[];
   /** Of the newest base. */
   readonly nodeCount: number | null;
   readonly sizeBytes: number | null;
 }
+
+/** The keys of so many of the newest segments are checked. */
+const CHECKED_MAX = 128;
 
 export class ArchiverStatus {
   /** How often each task has failed. */
@@ -38,13 +59,15 @@ export class ArchiverStatus {
   readonly #failures = { archive: 0, drill: 0, base: 0, prune: 0, status: 0 };
   readonly #store: ArchiveStore;
   readonly #clock: Clock;
-  /** The reason why a task failed last, until it succeeds. */
-  readonly #errors = new Map<ArchiverTask, string>();
+  /** The failures of each task, until it succeeds. */
+  readonly #errors = new Map<ArchiverTask, Streak>();
   #ensemble: string | null = null;
   #isFollowing = false;
   #isOutdated = false;
   #ranges: readonly MomentRange[] = [];
+  #logFrom = 0n;
   #base: Manifest | null = null;
+  #needsNewKeys = false;
   #verifiedMs: number | null = null;
   #end: Moment | null = null;
   #completeMs: number | null = null;
@@ -55,7 +78,7 @@ export class ArchiverStatus {
     this.#store = store;
     this.#clock = clock;
     this.failures = this.#failures;
-    this.#startedMs = clock.wallMs();
+    this.#startedMs = clock.monotonicMs();
   }
 
   /** Name of the ensemble in the archive; null before the archiver has found it. */
@@ -81,14 +104,21 @@ export class ArchiverStatus {
     return this.#base;
   }
 
-  /** When the last good drill began, in ms. */
+  /** True if one of today's keys cannot restore the newest moment. */
+  get needsNewKeys(): boolean {
+    return this.#needsNewKeys;
+  }
+
+  /** When the last good drill began, in ms; null if that is unknown. */
   get verifiedMs(): number | null {
-    return this.#verifiedMs;
+    return isFuture(this.#verifiedMs ?? 0, this.#clock.wallMs()) ? null : this.#verifiedMs;
   }
 
   /** Seconds since the last good drill, or since the start if there was none. */
   get drillAgeSeconds(): number {
-    return Math.max(0, this.#clock.wallMs() - (this.#verifiedMs ?? this.#startedMs)) / 1000;
+    const { verifiedMs } = this;
+    if (verifiedMs === null) return Math.floor(this.#clock.monotonicMs() - this.#startedMs) / 1000;
+    return Math.max(0, this.#clock.wallMs() - verifiedMs) / 1000;
   }
 
   /** The newest archived transaction. */
@@ -97,7 +127,11 @@ export class ArchiverStatus {
   }
 
   get gapCount(): number {
-    return Math.max(0, this.#ranges.length - 1);
+    return this.#findGaps().length;
+  }
+
+  failuresOf(task: ArchiverTask): Streak | undefined {
+    return this.#errors.get(task);
   }
 
   /** For how long the archive may have lacked something; null before it was complete once. */
@@ -151,7 +185,11 @@ export class ArchiverStatus {
     const archive = await openArchive(this.#store, this.#ensemble);
     if (archive.ensemble !== this.#ensemble) return;
     const base = usableBases(archive).at(-1);
+    const isKnown = base?.snapshot.name === this.#base?.snapshot.name;
+    if (base !== undefined && !isKnown)
+      this.#needsNewKeys = !(await this.#isReadable(archive, base));
     this.#verifiedMs = archive.verifiedMs;
+    this.#logFrom = archive.logFrom;
     if (base !== undefined) this.#count(base, this.#end);
     this.#ranges = findRanges(archive);
     this.#errors.delete("status");
@@ -162,10 +200,8 @@ export class ArchiverStatus {
 
   report(): ArchiverReport {
     const [first] = this.#ranges;
-    const gaps = this.#ranges.slice(1).map(({ from }, index) => ({
-      from: toIso((this.#ranges[index] ?? { to: from }).to.timeMs),
-      to: toIso(from.timeMs),
-    }));
+    const failing = [...this.#errors.values()].at(-1);
+    const { verifiedMs } = this;
     const base = this.#base;
     return {
       ensemble: this.#ensemble,
@@ -173,10 +209,15 @@ export class ArchiverStatus {
       from: first === undefined ? null : toIso(first.from.timeMs),
       to: this.#end === null ? null : toIso(this.#end.timeMs),
       lagSeconds: this.lagSeconds,
-      gaps,
+      gaps: this.#findGaps(),
       lastBaseTime: base === null ? null : toIso(base.timeMs),
-      lastVerifiedTime: this.#verifiedMs === null ? null : toIso(this.#verifiedMs),
-      lastError: [...this.#errors.values()].map(hideSecrets).at(-1) ?? null,
+      lastVerifiedTime: verifiedMs === null ? null : toIso(verifiedMs),
+      lastError: failing?.error ?? null,
+      failedAttempts: failing?.count ?? 0,
+      failingSince: failing
+        ? toIso(this.#clock.wallMs() - this.#clock.monotonicMs() + failing.sinceMs)
+        : null,
+      problems: this.findProblems(),
       drillAgeSeconds: this.drillAgeSeconds,
       nodeCount: base?.nodeCount ?? null,
       sizeBytes: base === null ? null : base.snapshot.bytes + (base.log?.bytes ?? 0),
@@ -185,12 +226,36 @@ export class ArchiverStatus {
 
   /** Returns the reasons why the archive does not have every moment now; empty if it does. */
   findProblems(): string[] {
-    const error = this.#errors.get("archive");
-    if (error !== undefined) return [`Not archiving: ${error}`];
+    const failing = (task: ArchiverTask): string => {
+      const streak = this.#errors.get(task);
+      return streak === undefined ? "" : `: ${describeStreak(streak, this.#clock.monotonicMs())}`;
+    };
+    if (this.#errors.has("archive")) return [`Not archiving${failing("archive")}`];
     if (!this.#isFollowing) return ["The archiver does not follow the ensemble yet"];
+    if (this.#base === null) return [`No usable base is known yet${failing("status")}`];
+    if (this.#needsNewKeys)
+      return [`The new key can restore nothing before the next base${failing("base")}`];
     const lag = this.lagSeconds ?? 0;
     if (lag <= LIMITS.archiveLagSeconds) return [];
     return [`The archive has taken nothing for ${Math.round(lag)} s`];
+  }
+
+  /** The space between bases whose log a retention has removed is no gap. */
+  #findGaps(): { from: string; to: string }[] {
+    return this.#ranges.flatMap(({ from }, index) => {
+      const before = this.#ranges[index - 1];
+      if (before === undefined || from.zxid <= this.#logFrom) return [];
+      return { from: toIso(before.to.timeMs), to: toIso(from.timeMs) };
+    });
+  }
+
+  async #isReadable(archive: Archive, base: Manifest): Promise<boolean> {
+    const objects = [...partsOf(base), ...chainFrom(archive, base.exactFrom).slice(-CHECKED_MAX)];
+    for (const { name } of this.#store.encrypts === true ? objects : []) {
+      // A segment may have been merged meanwhile. Damage is found by those who read it.
+      if ((await this.#store.isForAllReaders?.(name).catch(skipLost)) === false) return false;
+    }
+    return true;
   }
 
   /** Nothing that is known of one history holds for the next. */
@@ -204,9 +269,14 @@ export class ArchiverStatus {
 
   #fail(task: ArchiverTask, reason: string): void {
     this.#failures[task] += 1;
+    const streak = extendStreak(
+      this.#errors.get(task),
+      hideSecrets(reason),
+      this.#clock.monotonicMs(),
+    );
     // The newest reason comes last.
     this.#errors.delete(task);
-    this.#errors.set(task, reason);
+    this.#errors.set(task, streak);
   }
 
   /** Counts the transactions from the newest base on. */
@@ -226,6 +296,10 @@ export class ArchiverStatus {
 /** Counts the transactions after `from` up to `to`, if at most one epoch begins between them. */
 function countBetween(from: bigint, to: bigint): number {
   return zxidEpoch(from) === zxidEpoch(to) ? Math.max(0, Number(to - from)) : zxidCounter(to);
+}
+
+function skipLost(error: unknown): undefined {
+  if (!(error instanceof BackupError && ["not-found", "damaged"].includes(error.code))) throw error;
 }
 
 function toIso(timeMs: number): string {

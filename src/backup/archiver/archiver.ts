@@ -4,12 +4,13 @@
  * and the moments in between are a gap.
  */
 import { setTimeout as sleep } from "node:timers/promises";
-import { toError } from "../../base/index.ts";
+import { extendStreak, hasLasted, toError, type Streak } from "../../base/index.ts";
 import { ZkError } from "../../client/index.ts";
 import type { Manifest } from "../archive/manifest-format.ts";
 import { BackupError } from "../backup-error.ts";
 import { FailedBaseError } from "./archive-link.ts";
 import { joinHistory, type ArchiverOptions, type Joined } from "./join-history.ts";
+import { isLasting } from "./lasting-error.ts";
 import { LinkRecorder } from "./link-recorder.ts";
 import { LostLinkError } from "./tail-link.ts";
 
@@ -57,7 +58,10 @@ export async function createBase(options: ArchiverOptions, waitMs = 0): Promise<
   return { ensemble: link.place.ensemble, manifest: base, notices };
 }
 
-/** Archives until `signal` aborts; connects again whenever the connection ends. */
+/**
+ * Archives until `signal` aborts; connects again whenever the connection ends.
+ * @throws the last error, if it lasts and nothing has been archived since the start.
+ */
 export async function runArchiver(
   options: ArchiverOptions,
   signal: AbortSignal,
@@ -66,14 +70,25 @@ export async function runArchiver(
   let pauseMs = RETRY_MS;
   // Once is enough: a base may be large, and each election brings a new connection.
   let checksBase = true;
+  let hasWorked = false;
+  let failures: Streak | undefined;
+  const report = (event: ArchiverEvent): void => {
+    hasWorked ||= event.kind === "archived" || event.kind === "base";
+    onEvent(event);
+  };
+  const fail = (error: Error): void => {
+    failures = extendStreak(failures, error.message, options.clock.monotonicMs());
+    if (!hasWorked && !signal.aborted && (isLasting(error) || hasLasted(failures))) throw error;
+    onEvent({ kind: "lost", reason: error.message });
+  };
   while (!signal.aborted) {
     try {
       const joined = await joinHistory(options, { wantsBase: false, checksBase, signal });
       checksBase = false;
-      await follow(joined, options, onEvent);
+      await follow(joined, options, report, fail);
     } catch (error) {
       if (!(error instanceof Error)) throw error;
-      if (!signal.aborted) onEvent({ kind: "lost", reason: error.message });
+      if (!signal.aborted) fail(error instanceof FailedBaseError ? toError(error.cause) : error);
       const isBase = error instanceof FailedBaseError;
       pauseMs = isBase ? Math.min(2 * pauseMs, BASE_RETRY_MS_MAX) : RETRY_MS;
     }
@@ -89,6 +104,7 @@ async function follow(
   { link, base, notices }: Joined,
   { clock }: ArchiverOptions,
   onEvent: (event: ArchiverEvent) => void,
+  fail: (error: Error) => void,
 ): Promise<never> {
   const { ensemble } = link.place;
   const tell = (message: string): void => onEvent({ kind: "notice", message });
@@ -107,7 +123,7 @@ async function follow(
       await recorder.flush();
     } catch (error) {
       isAway = true;
-      onEvent({ kind: "lost", reason: toError(error).message });
+      fail(toError(error));
       if (end.signal.aborted) break;
       continue;
     }

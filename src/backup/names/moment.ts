@@ -14,3 +14,11 @@ export function compareZxids(left: bigint, right: bigint): number {
 export function spellMoment({ zxid, timeMs }: Moment): string {
   return `${formatHex(zxid)} (${new Date(timeMs).toISOString()})`;
 }
+
+/** Clocks of different machines may differ by so much. */
+const SKEW_MS = 5 * 60_000;
+
+/** True if a stored time can only come from a wrong clock, and so counts as unknown. */
+export function isFuture(timeMs: number, nowMs: number): boolean {
+  return timeMs > nowMs + SKEW_MS;
+}

@@ -2,7 +2,13 @@
  * The keys of an encrypted archive. Each reader has a pair of X25519 keys: the private one is the
  * _identity_, and the public one the _recipient_. A writer needs recipients only.
  */
-import { createPrivateKey, createPublicKey, generateKeyPairSync } from "node:crypto";
+import {
+  createHash,
+  createPrivateKey,
+  createPublicKey,
+  diffieHellman,
+  generateKeyPairSync,
+} from "node:crypto";
 import type { KeyObject } from "node:crypto";
 import { open } from "node:fs/promises";
 import { FileError, PRIVATE_FILE_MODE, readUserText } from "../../system/files/index.ts";
@@ -10,7 +16,7 @@ import { BackupError } from "../backup-error.ts";
 
 /** A public key. */
 export interface Recipient {
-  /** The key as users write it. */
+  /** The key as users write it, without the checksum. */
   readonly text: string;
   readonly key: KeyObject;
 }
@@ -21,8 +27,14 @@ export interface Identity {
   readonly key: KeyObject;
 }
 
-/** The public key of RFC 7748 in base64url. */
-const RECIPIENT = /^x25519:([\w-]{43})$/u;
+/** The public key of RFC 7748 in base64url, and a checksum. Keys of 0.2.0 have none. */
+const RECIPIENT = /^(x25519:([\w-]{43}))(?:\.([\w-]{4}))?$/u;
+/**
+ * The scalar 5 × the order of the group − 1, as PKCS #8. It maps just the true keys to themselves.
+ */
+const MIRROR =
+  "302e020100300506032b656e04220420" +
+  "a023cdd083ef5bb82f10d62e59e15a6800000000000000000000000000000050";
 
 /** Writes a new private key to a file, and returns its public key. @throws FileError */
 export async function createIdentity(file: string): Promise<string> {
@@ -75,14 +87,36 @@ export function readIdentity(file: string): Identity {
 }
 
 function parseRecipient(text: string, place: string): Recipient {
-  const x = RECIPIENT.exec(text)?.[1];
-  if (x !== undefined) {
-    return { text, key: createPublicKey({ key: { kty: "OKP", crv: "X25519", x }, format: "jwk" }) };
+  const [, plain, x, sum] = RECIPIENT.exec(text) ?? [];
+  if (plain !== undefined && x !== undefined) {
+    const key = createPublicKey({ key: { kty: "OKP", crv: "X25519", x }, format: "jwk" });
+    const isRight = sum === undefined ? isTrueKey(key, x) : withChecksum(plain) === text;
+    if (isRight) return { text: plain, key };
+    const expected = "expected the line that 'ensemble backup keygen' has printed";
+    throw new BackupError("usage", `'${text}' in ${place} is mistyped: ${expected}`);
   }
   throw new BackupError(
     "usage",
     `'${text}' in ${place} is no public key: expected 'x25519:' and 43 characters`,
   );
+}
+
+export function withChecksum(publicKey: string): string {
+  return `${publicKey}.${createHash("sha256").update(publicKey).digest("base64url").slice(0, 4)}`;
+}
+
+/** Only one of 16 numbers is the public key of any private one, so this finds most typos. */
+function isTrueKey(publicKey: KeyObject, x: string): boolean {
+  const privateKey = createPrivateKey({
+    key: Buffer.from(MIRROR, "hex"),
+    format: "der",
+    type: "pkcs8",
+  });
+  try {
+    return diffieHellman({ privateKey, publicKey }).toString("base64url") === x;
+  } catch {
+    return false;
+  }
 }
 
 function formatRecipient(key: KeyObject): string {

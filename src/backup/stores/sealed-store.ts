@@ -82,6 +82,11 @@ export class SealedStore implements ArchiveStore {
     return readers.length === own.size && readers.every((reader) => own.has(reader));
   }
 
+  async isForAllReaders(name: string): Promise<boolean> {
+    const keys = (await this.#readHeader(name))?.keys ?? {};
+    return this.#keys.recipients.every(({ text }) => text in keys);
+  }
+
   async create(
     name: string,
     content: Iterable<Buffer> | AsyncIterable<Buffer>,

@@ -57,6 +57,8 @@ export interface ArchiveStore {
   readEnd?(name: string): Promise<LogEnd | null>;
   /** Whether a new object would have the same readers as this one. True without this method. */
   hasSameReaders?(name: string): Promise<boolean>;
+  /** True if all readers of a new object can read this one, and without this method. */
+  isForAllReaders?(name: string): Promise<boolean>;
   /**
    * Whether the store encrypts what it creates. A checksum of the content in a plain object would
    * then help to guess it.

@@ -12,6 +12,7 @@ import { chainFrom } from "../archive/restorable-moments.ts";
 import { findOrigin } from "../archive/find-origin.ts";
 import { rebuildMoment } from "../moments/read-moment.ts";
 import type { Rebuilt } from "../moments/rebuild-tree.ts";
+import { isFuture } from "../names/moment.ts";
 import { parseVerifiedName, verifiedName } from "../names/object-names-format.ts";
 import { listNames, type ArchiveStore } from "../stores/store.ts";
 import { mergeSegments } from "./merge-segments.ts";
@@ -82,11 +83,12 @@ async function writeBase(
   return writer.finish({ timeMs: rebuilt.timeMs, isLeaderTime: rebuilt.isLeaderTime });
 }
 
-/** Notes the time of a good drill in place of earlier ones. */
+/** Notes the time of a good drill in place of earlier ones, and of those of a wrong clock. */
 async function noteDrill(store: ArchiveStore, ensemble: string, nowMs: number): Promise<void> {
-  const earlier = (await listNames(store, `${ensemble}/verified`)).filter(
-    (name) => (parseVerifiedName(name) ?? nowMs) < nowMs,
-  );
+  const earlier = (await listNames(store, `${ensemble}/verified`)).filter((name) => {
+    const timeMs = parseVerifiedName(name) ?? nowMs;
+    return timeMs < nowMs || isFuture(timeMs, nowMs);
+  });
   const note = `${JSON.stringify({ time: new Date(nowMs).toISOString() })}\n`;
   await store.create(verifiedName(ensemble, nowMs), [Buffer.from(note)]);
   for (const name of earlier) await store.remove(name);

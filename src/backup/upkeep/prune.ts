@@ -9,6 +9,7 @@ import { describeFork, findFork } from "../archive/find-fork.ts";
 import { isLocked } from "../archive/log-content.ts";
 import { listUnfinished, openArchive } from "../archive/open-archive.ts";
 import { checkBase } from "../archive/read-base.ts";
+import { isFuture } from "../names/moment.ts";
 import {
   isManifestName,
   isObjectName,
@@ -54,7 +55,7 @@ export async function prune(
   const ages = { ...options, nowMs: Math.min(nowMs, options.leaderMs ?? nowMs) };
   const goesWhole = isExpired(archive, ages.retention, ages.nowMs) && findFork(archive) === null;
   const plan = goesWhole ? null : await planSafely(store, archive, ages, warnings);
-  const { due, waiting, dueMarks } = await readMarks(store, ensemble, nowMs - graceMs);
+  const { due, waiting, dueMarks } = await readMarks(store, ensemble, options);
   const unneeded = goesWhole ? await listContent(store, ensemble) : (plan?.names ?? []);
   let left = graceMs === 0 ? [] : unneeded.filter((name) => !due.has(name));
   const unmarked = left.filter((name) => !waiting.has(name));
@@ -109,13 +110,15 @@ async function planSafely(
   }
 }
 
-/** @param dueMs marks up to this time have waited long enough. */
-async function readMarks(store: ArchiveStore, ensemble: string, dueMs: number) {
+/** What a mark from the future names is marked again. */
+async function readMarks(store: ArchiveStore, ensemble: string, { nowMs, graceMs }: PruneOptions) {
+  const dueMs = nowMs - graceMs;
   const marks = { due: new Set<unknown>(), waiting: new Set<unknown>(), dueMarks: [] as string[] };
   for (const mark of await listNames(store, `${ensemble}/unneeded`)) {
     const timeMs = parseMarkName(mark);
     if (timeMs === null) continue;
-    if (timeMs <= dueMs) marks.dueMarks.push(mark);
+    if (timeMs <= dueMs || isFuture(timeMs, nowMs)) marks.dueMarks.push(mark);
+    if (isFuture(timeMs, nowMs)) continue;
     try {
       const names = JSON.parse((await readWhole(store, mark)).toString("utf8")) as unknown[];
       for (const name of names) (timeMs <= dueMs ? marks.due : marks.waiting).add(name);

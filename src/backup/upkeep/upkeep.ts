@@ -8,6 +8,7 @@ import { beginOf, type Manifest } from "../archive/manifest-format.ts";
 import type { ArchiverStatus } from "../archiver/archiver-status.ts";
 import type { ArchiverEvent } from "../archiver/archiver.ts";
 import type { ArchiverTask, UpkeepEvent } from "../archiver/upkeep-event.ts";
+import { isFuture } from "../names/moment.ts";
 import type { ArchiveStore } from "../stores/store.ts";
 import type { Drilled } from "./drill.ts";
 import type { Retention } from "./plan-pruning.ts";
@@ -47,6 +48,11 @@ const DAY_MS = 86_400_000;
 /** Returns the time between two drills without a schedule, in ms. Only a new base frees the old. */
 export function findDrillPause(retention: Retention | null): number {
   return Math.max(GRACE_MS, Math.min(DAY_MS, retention?.keepMs ?? DAY_MS));
+}
+
+/** A pause that ends later than it could was begun by a wrong clock. */
+function isWaiting(untilMs: number, pauseMs: number, nowMs: number): boolean {
+  return nowMs < untilMs && untilMs <= nowMs + pauseMs;
 }
 
 export class Upkeep {
@@ -96,7 +102,7 @@ export class Upkeep {
 
   async #readArchive(): Promise<void> {
     const nowMs = this.#options.clock.wallMs();
-    if (!this.#status.isOutdated || nowMs < this.#readRetryMs) return;
+    if (!this.#status.isOutdated || isWaiting(this.#readRetryMs, READ_RETRY_MS, nowMs)) return;
     const isRead = await this.#try("status", () => this.#status.refresh());
     this.#readRetryMs = isRead ? 0 : nowMs + READ_RETRY_MS;
   }
@@ -106,10 +112,12 @@ export class Upkeep {
     const { base, verifiedMs, newCount } = this.#status;
     if (base === null) return false;
     const nowMs = clock.wallMs();
-    if (this.#baseRetryMs !== null) return nowMs >= this.#baseRetryMs;
+    if (this.#baseRetryMs !== null) return !isWaiting(this.#baseRetryMs, BASE_RETRY_MS, nowMs);
+    if (this.#status.needsNewKeys) return true;
     if (schedule !== null) {
       // A time that passed while no archiver ran is made up for.
       this.#slotMs ??= schedule.nextMs(Math.min(nowMs, Math.max(base.timeMs, verifiedMs ?? 0)));
+      this.#slotMs = Math.min(this.#slotMs, schedule.nextMs(nowMs));
       if (this.#slotMs <= nowMs) {
         const nextMs = schedule.nextMs(this.#slotMs);
         this.#slotMs = nextMs > nowMs ? nextMs : schedule.nextMs(nowMs);
@@ -117,7 +125,8 @@ export class Upkeep {
       }
     }
     // By the archiver's own clock: the leader's may be anywhere.
-    const lastMs = Math.max(beginOf(base), verifiedMs ?? 0, this.#renewedMs);
+    const times = [beginOf(base), verifiedMs ?? 0, this.#renewedMs];
+    const lastMs = Math.max(0, ...times.filter((timeMs) => !isFuture(timeMs, nowMs)));
     const isLate = schedule === null && nowMs >= lastMs + findDrillPause(retention);
     return isLate || newCount >= baseAfter;
   }
@@ -128,6 +137,7 @@ export class Upkeep {
     const { newCount } = this.#status;
     // Where nothing is removed, a base for each day would cost more than the log.
     const isBaseOptional = schedule === null && retention === null && newCount < baseAfter;
+    if (this.#status.needsNewKeys) return this.#createBase();
     if (drill === null) return newCount === 0 || isBaseOptional || this.#createBase();
     const isDrilled = await this.#try("drill", async () => {
       const { manifest, warnings } = await drill({ ensemble, isBaseOptional }, signal);

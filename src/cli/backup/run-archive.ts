@@ -16,7 +16,7 @@ import {
   type StoreWaiting,
   type UpkeepEvent,
 } from "../../backup/index.ts";
-import { hideSecrets } from "../../base/index.ts";
+import { describeStreak, hideSecrets, isWorthLogging } from "../../base/index.ts";
 import { serveStatus } from "../../system/http/index.ts";
 import { readCount, readDuration, readPort } from "../shared/option-values.ts";
 import type { CommandDeps } from "../shared/output/command-deps.ts";
@@ -96,6 +96,9 @@ export async function runArchive(
     // While no server answers, each try fails in the same way.
     if (line !== last) tell(event.kind, line);
     last = line;
+    const failures = event.kind === "lost" ? status.failuresOf("archive") : undefined;
+    if (failures === undefined || !isWorthLogging(failures)) return;
+    tell("lost", `Still not archiving: ${describeStreak(failures, clock.monotonicMs())}`);
   };
   const { schedule, timeZone, baseAfter, healthPort, recipient = [], identity = [] } = flags;
   const retention = readRetention(flags);
@@ -121,8 +124,12 @@ export async function runArchive(
     stop.abort();
     setTimeout(() => cutOff.abort(), LAST_WRITES_MS).unref();
   });
-  await Promise.all([runArchiver(options, stop.signal, onEvent), upkeep.run(stop.signal)]);
-  await server?.close();
+  try {
+    await Promise.all([runArchiver(options, stop.signal, onEvent), upkeep.run(stop.signal)]);
+  } finally {
+    stop.abort();
+    await server?.close();
+  }
 }
 
 async function readOptions(

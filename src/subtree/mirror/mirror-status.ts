@@ -1,5 +1,12 @@
 /** What a mirror process knows about its work: phase, lag, problems and counts. */
-import type { Clock } from "../../base/index.ts";
+import {
+  describeStreak,
+  extendStreak,
+  hasLasted,
+  isWorthLogging,
+  type Clock,
+  type Streak,
+} from "../../base/index.ts";
 import type { Step } from "./plan-step.ts";
 import type { Problem, Progress } from "./state-format.ts";
 
@@ -41,6 +48,8 @@ export class MirrorStatus {
   #phase: Phase = "waiting";
   #reason: string | undefined;
   #wasActive = false;
+  #hasWorked = false;
+  #failures: Streak | undefined;
   #caughtUpMs: number | null = null;
 
   constructor(process: string, clock: Clock, onEvent: (event: MirrorEvent) => void) {
@@ -54,7 +63,24 @@ export class MirrorStatus {
     return this.#wasActive;
   }
 
+  /**
+   * Notes a failed run. Returns false if the mirror has never worked, and has tried long enough.
+   */
+  failed(reason: string): boolean {
+    const failures = (this.#failures = extendStreak(
+      this.#failures,
+      reason,
+      this.#clock.monotonicMs(),
+    ));
+    this.enter("waiting", reason);
+    if (isWorthLogging(failures))
+      this.#onEvent({ event: "phase", phase: "waiting", reason: this.findProblems()[0] });
+    return this.#hasWorked || !hasLasted(failures);
+  }
+
   enter(phase: Phase, reason?: string): void {
+    if (phase !== "waiting") this.#hasWorked = true;
+    if (phase !== "waiting" && phase !== "comparing") this.#failures = undefined;
     if (phase === this.#phase && reason === this.#reason) return;
     [this.#phase, this.#reason] = [phase, reason];
     if (phase === "standby") {
@@ -119,7 +145,12 @@ export class MirrorStatus {
   /** Returns the reasons why the process is not ready. */
   findProblems(): string[] {
     if (this.#phase === "comparing") return ["The mirror has not caught up yet"];
-    return this.#phase === "waiting" ? [this.#reason ?? "The mirror is starting"] : [];
+    if (this.#phase !== "waiting") return [];
+    return [
+      this.#failures
+        ? describeStreak(this.#failures, this.#clock.monotonicMs())
+        : "The mirror is starting",
+    ];
   }
 }
 

@@ -22,7 +22,7 @@ export class Mirror {
    * Runs until `stop` aborts or a one-time copy is complete. Then it closes its sessions, so that a
    * standby takes over at once.
    *
-   * @throws MirrorError; ZkError when credentials are refused, or a one-time copy finds no server.
+   * @throws MirrorError; ZkError when credentials are refused, or it finds no server at its start.
    */
   async run(stop: AbortSignal): Promise<void> {
     try {
@@ -43,8 +43,7 @@ export class Mirror {
       return true;
     } catch (error) {
       if (stop.aborted) return true;
-      if (!mayRetry || !isPassing(error)) throw error;
-      this.#status.enter("waiting", error.message);
+      if (!mayRetry || !isPassing(error) || !this.#status.failed(error.message)) throw error;
       return false;
     }
   }

@@ -1,0 +1,20 @@
+/** Tells errors that only a person can end from those that may pass. */
+import { errnoOf } from "../../base/index.ts";
+import { hasCode } from "../../client/index.ts";
+import { BackupError } from "../backup-error.ts";
+import { statusOf } from "../stores/s3-errors.ts";
+
+const FILE_ERRORS = ["EACCES", "EEXIST", "ENOTDIR", "EPERM", "EROFS"];
+/** A wrong region, login, right or bucket. */
+const HTTP_STATUSES = [301, 401, 403, 404];
+
+export function isLasting(error: unknown): boolean {
+  if (!(error instanceof Error)) return false;
+  return (
+    (error instanceof BackupError && error.code === "usage") ||
+    hasCode(error, "authFailed") ||
+    FILE_ERRORS.includes(errnoOf(error) ?? "") ||
+    HTTP_STATUSES.includes(statusOf(error) ?? 0) ||
+    isLasting(error.cause)
+  );
+}
