@@ -990,6 +990,102 @@ spec:
                           additionalProperties:
                             type: string
                             maxLength: 63
+                        thresholds:
+                          type: object
+                          properties:
+                            newLeaders:
+                              type: integer
+                              minimum: 0
+                              maximum: 1000000
+                              description: 'New leaders in half an hour. Default: 3.'
+                              format: int32
+                            diskFreePercent:
+                              type: integer
+                              minimum: 0
+                              maximum: 100
+                              description: 'The least free part of a disk. Default: 10.'
+                              format: int32
+                            syncMs:
+                              type: integer
+                              minimum: 0
+                              maximum: 1000000
+                              description: 'The 99th percentile of syncs. Default: 100.'
+                              format: int32
+                            writeMs:
+                              type: integer
+                              minimum: 0
+                              maximum: 1000000
+                              description: 'The 99th percentile of writes. Default: 500.'
+                              format: int32
+                            outstanding:
+                              type: integer
+                              minimum: 0
+                              maximum: 1000000
+                              description: 'Requests that wait at one member. Default: 100.'
+                              format: int32
+                            expiredSessions:
+                              type: integer
+                              minimum: 0
+                              maximum: 1000000
+                              description: 'Expired sessions, beyond a tenth of all. Default: 10.'
+                              format: int32
+                            quotaPercent:
+                              type: integer
+                              minimum: 0
+                              maximum: 100
+                              description: 'The used part of a quota. Default: 90.'
+                              format: int32
+                            counterPercent:
+                              type: integer
+                              minimum: 0
+                              maximum: 100
+                              description: 'The used part of a node''s child numbers. Default: 80.'
+                              format: int32
+                            memoryPercent:
+                              type: integer
+                              minimum: 0
+                              maximum: 100
+                              description: 'The used part of the memory or the heap. Default: 85.'
+                              format: int32
+                            dataRoomPercent:
+                              type: integer
+                              minimum: 0
+                              maximum: 100
+                              description: 'The used part of the memory for data. Default: 80.'
+                              format: int32
+                            filesPercent:
+                              type: integer
+                              minimum: 0
+                              maximum: 100
+                              description: 'The used part of the file descriptors. Default: 80.'
+                              format: int32
+                            certificateDays:
+                              type: integer
+                              minimum: 0
+                              maximum: 1000000
+                              description: 'The least time that a certificate has left. Default: 7.'
+                              format: int32
+                            revocationListHours:
+                              type: integer
+                              minimum: 0
+                              maximum: 1000000
+                              description: 'The same for a revocation list. Default: 6.'
+                              format: int32
+                            archiveLagSeconds:
+                              type: integer
+                              minimum: 0
+                              maximum: 1000000
+                              description: 'The lag of an archiver. Default: 60.'
+                              format: int32
+                            drillDays:
+                              type: integer
+                              minimum: 0
+                              maximum: 1000000
+                              description: 'The age of the last good drill. Default: 8.'
+                              format: int32
+                          description: >-
+                            Other limits for these alerts. Commands and conditions keep the
+                            defaults.
                         runbookUrl:
                           type: string
                           maxLength: 253

@@ -1,18 +1,22 @@
-/** The thresholds of health. The rules for Prometheus and `evaluateHealth` both use them. */
+/**
+ * The thresholds of health, for Prometheus, `evaluateHealth` and the doctor. An `early` level is
+ * one at which only the doctor warns. From a `grave` one on, it reports an error.
+ */
 
 export const LIMITS = {
   newLeaders: { count: 3, minutes: 30 },
-  diskFree: { share: 0.1, trendShare: 0.4, trendDays: 3, spareBytes: 2 ** 20 },
+  diskFree: { share: 0.1, trendShare: 0.4, earlyDays: 30, trendDays: 3, spareBytes: 2 ** 20 },
   diskStallMinutes: 5,
   /** The 99th percentiles of the last `latencyMinutes`. */
   syncMs: 100,
+  sync: { earlyMs: 20, graveMs: 500, stallMs: 1000 },
   writeMs: 500,
   latencyMinutes: 5,
   snapshotFailureHours: 1,
   deletedFileHours: 1,
   mismatchHours: 1,
   quotaShare: 0.9,
-  childCounter: { share: 0.8, trendShare: 0.25, trendDays: 14 },
+  childCounter: { earlyShare: 0.5, share: 0.8, graveShare: 0.95, trendShare: 0.25, trendDays: 14 },
   /** The past from which a trend is taken. */
   trendHours: 6,
   outstanding: 100,
@@ -23,6 +27,10 @@ export const LIMITS = {
   memoryShare: 0.85,
   dataRoomShare: 0.8,
   filesShare: 0.8,
+  /** Of the limits on connections, and on the size of a message. */
+  earlyShare: 0.8,
+  pauseMs: 1000,
+  clockMs: 1000,
   certificateDays: 7,
   revocationListHours: 6,
   newFindingDays: 1,

@@ -26,7 +26,7 @@ export interface Alert {
   readonly name: AlertName;
   readonly source: AlertSource;
   readonly severity: "warning" | "critical";
-  /** PromQL, with `$scope` and `$group` as described in `scope.ts`. */
+  /** PromQL, with `$scope` and `$group` of `scope.ts`, and the names of `thresholds.ts`. */
   readonly expression: string;
   /** Whether the alert also fires when Prometheus has no target for an object of the operator. */
   readonly firesWithoutTargets?: boolean;

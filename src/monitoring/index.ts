@@ -7,3 +7,4 @@ export { layOutRunbook, wrapText } from "./runbook-layout.ts";
 export { alertsByUrgency, formatAlertTable, formatRunbookPages } from "./runbook-pages.ts";
 export { buildRunbook, type Runbook, type RunbookContext } from "./runbook.ts";
 export { serviceScope, type Scope } from "./scope.ts";
+export { THRESHOLDS } from "./thresholds.ts";

@@ -6,6 +6,7 @@ import { ALERTS } from "./alert-table.ts";
 import type { Alert, AlertSource } from "./alert.ts";
 import { formatExpression, plainScope, type Scope } from "./scope.ts";
 import { stepsAt } from "./runbook.ts";
+import { fillThresholds, type Thresholds } from "./thresholds.ts";
 import { fillVariables } from "./variables.ts";
 
 /** An alerting rule, as in a rules file and in a PrometheusRule. */
@@ -17,16 +18,22 @@ export interface Rule {
   readonly annotations: Readonly<Record<string, string>>;
 }
 
-/**
- * Returns the rules for one kind of process.
- *
- * @param runbookUrl - address of a copy of `docs/runbooks/`, for the annotation `runbook_url`.
- */
-export function buildRules(source: AlertSource, scope: Scope, runbookUrl?: string): Rule[] {
+interface RuleOptions {
+  /** The address of a copy of `docs/runbooks/`, for the annotation `runbook_url`. */
+  readonly runbookUrl?: string | undefined;
+  readonly thresholds?: Thresholds | undefined;
+}
+
+/** Returns the rules for one kind of process. */
+export function buildRules(
+  source: AlertSource,
+  scope: Scope,
+  { runbookUrl, thresholds }: RuleOptions = {},
+): Rule[] {
   const folder = runbookUrl?.replace(/(?<!\/)\/+$/u, "");
   return ALERTS.filter((alert) => alert.source === source).map((alert) => ({
     alert: alert.name,
-    expr: expressionOf(alert, scope),
+    expr: fillThresholds(expressionOf(alert, scope), thresholds),
     for: `${alert.minutes}m`,
     labels: { severity: alert.severity },
     annotations: {

@@ -3,6 +3,7 @@ import { describe, expect, test } from "vitest";
 import { ALERTS, findAlerts } from "../../src/monitoring/alert-table.ts";
 import { buildRules, formatRunbookPages, serviceScope } from "../../src/monitoring/index.ts";
 import { commandsOf } from "../../src/monitoring/runbook.ts";
+import { THRESHOLDS } from "../../src/monitoring/thresholds.ts";
 import { findVariables } from "../../src/monitoring/variables.ts";
 
 const names = ALERTS.map(({ name }) => name);
@@ -87,4 +88,17 @@ test("findAlerts() prefers the whole name, in any spelling", () => {
   expect(find("NoLeader")).toEqual(["EnsembleHasNoLeader"]);
   expect(find("disk")).toEqual(["EnsembleDiskFull", "EnsembleDiskStalls", "EnsembleDiskSlow"]);
   expect(find("weather")).toEqual([]);
+});
+
+test("each threshold changes one alert, in the user's unit", () => {
+  const scope = serviceScope({ namespace: "prod", name: "zk" }, "zk-members");
+  const build = (thresholds = {}): string[] =>
+    (["member", "archiver"] as const).flatMap((source) =>
+      buildRules(source, scope, { thresholds }).map(({ expr }) => expr),
+    );
+  const usual = build();
+  const changed = (thresholds: object) => build(thresholds).filter((expr) => !usual.includes(expr));
+  expect(usual.join()).not.toContain("$<");
+  for (const name of Object.keys(THRESHOLDS)) expect(changed({ [name]: 37 }), name).toHaveLength(1);
+  expect(changed({ syncMs: 250 })[0]).toMatch(/> 0\.25$/u);
 });

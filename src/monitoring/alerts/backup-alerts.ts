@@ -1,5 +1,4 @@
 /** Alerts about archivers. */
-import { LIMITS } from "../../health/index.ts";
 import type { Alert, Step } from "../alert.ts";
 import { status } from "./steps.ts";
 
@@ -16,7 +15,7 @@ const notArchived: Alert = {
   expression:
     "up{$scope} unless " +
     "(ensemble_backup_following{$scope} == 1 unless " +
-    `ensemble_backup_lag_seconds{$scope} > ${LIMITS.archiveLagSeconds})`,
+    "ensemble_backup_lag_seconds{$scope} > $<archiveLagSeconds>)",
   firesWithoutTargets: true,
   minutes: 10,
   condition: "an archiver is down, cut off, or more than a minute behind",
@@ -43,7 +42,7 @@ const archiveNotVerified: Alert = {
   name: "EnsembleArchiveNotVerified",
   source: "archiver",
   severity: "warning",
-  expression: `ensemble_backup_drill_age_seconds{$scope} > ${LIMITS.drillDays} * 86400`,
+  expression: "ensemble_backup_drill_age_seconds{$scope} > $<drillDays> * 86400",
   minutes: 10,
   condition: "no successful drill for more than eight days",
   summary:

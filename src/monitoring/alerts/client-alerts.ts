@@ -33,7 +33,7 @@ const writesSlow: Alert = {
   expression:
     "histogram_quantile(0.99, sum by ($group, le) " +
     `(rate(ensemble_request_duration_seconds_bucket{$scope,${WRITES}}` +
-    `[${LIMITS.latencyMinutes}m]))) > ${LIMITS.writeMs / 1000}`,
+    `[${LIMITS.latencyMinutes}m]))) > $<writeMs>`,
   minutes: 10,
   condition: "one write in a hundred takes more than 500 ms",
   summary: "Writes to $ensemble take up to {{ $value | humanizeDuration }}",
@@ -48,7 +48,7 @@ const requestsPileUp: Alert = {
   name: "EnsembleRequestsPileUp",
   source: "member",
   severity: "warning",
-  expression: `outstanding_requests{$scope} > ${LIMITS.outstanding}`,
+  expression: "outstanding_requests{$scope} > $<outstanding>",
   minutes: 10,
   condition: "more than 100 requests wait at a member",
   summary: "{{ $value }} requests wait at member $member of $ensemble",
@@ -68,7 +68,7 @@ const sessionsExpire: Alert = {
   expression:
     "round(sum by ($group) (increase(stale_sessions_expired{$scope}" +
     `[${LIMITS.expiredSessions.minutes}m]))) > ` +
-    `${LIMITS.expiredSessions.count} + ${LIMITS.expiredSessions.share} * ` +
+    `$<expiredSessions> + ${LIMITS.expiredSessions.share} * ` +
     "max by ($group) (global_sessions{$scope})",
   minutes: 0,
   condition: "many sessions expired in ten minutes",

@@ -85,8 +85,8 @@ const quotaNearlyUsed: Alert = {
   source: "member",
   severity: "warning",
   expression:
-    `max by ($group, key) (${quotaUsed("count")} > ${LIMITS.quotaShare} or ` +
-    `${quotaUsed("bytes")} > ${LIMITS.quotaShare})`,
+    `max by ($group, key) (${quotaUsed("count")} > $<quotaPercent> or ` +
+    `${quotaUsed("bytes")} > $<quotaPercent>)`,
   minutes: 10,
   condition: "a quota is more than 90 % used",
   summary: "/{{ $labels.key }} in $ensemble uses {{ $value | humanizePercentage }} of its quota",
@@ -117,7 +117,7 @@ const counterRunsOut: Alert = {
   source: "member",
   severity: "warning",
   expression:
-    `max by ($group, path) (${COUNTER} / 2^31 > ${LIMITS.childCounter.share} or ` +
+    `max by ($group, path) (${COUNTER} / 2^31 > $<counterPercent> or ` +
     `(${COUNTER} / 2^31 > ${LIMITS.childCounter.trendShare} and ` +
     `predict_linear(${COUNTER}[${LIMITS.trendHours}h], ` +
     `${LIMITS.childCounter.trendDays} * 86400) > 2^31))`,

@@ -52,7 +52,7 @@ const volumeFills: Alert = {
   severity: "warning",
   // Logs grow until a snapshot frees them, so the trend counts only on a disk that is well filled.
   expression:
-    `${DISK_FREE} < ${LIMITS.diskFree.share} or ` +
+    `${DISK_FREE} < $<diskFreePercent> or ` +
     `(${DISK_FREE} < ${LIMITS.diskFree.trendShare} and ` +
     `predict_linear(ensemble_disk_free_bytes{$scope}[${LIMITS.trendHours}h], ` +
     `${LIMITS.diskFree.trendDays} * 86400) < 0)`,
@@ -103,7 +103,7 @@ const diskSlow: Alert = {
   severity: "warning",
   expression:
     "histogram_quantile(0.99, rate(ensemble_fsync_duration_seconds_bucket{$scope}" +
-    `[${LIMITS.latencyMinutes}m])) > ${LIMITS.syncMs / 1000}`,
+    `[${LIMITS.latencyMinutes}m])) > $<syncMs>`,
   minutes: 10,
   condition: "one sync in a hundred takes more than 100 ms",
   summary: "Syncs of member $member of $ensemble take up to {{ $value | humanizeDuration }}",

@@ -1,5 +1,4 @@
 /** Alerts about the limits of a server's process, and about the operator. */
-import { LIMITS } from "../../health/index.ts";
 import type { Alert } from "../alert.ts";
 import { FILES_USED, HEAP_USED, MEMORY_USED } from "../expressions.ts";
 import { doctor, patchSpec, largeParents, searchAllLogs, status, top } from "./steps.ts";
@@ -8,7 +7,7 @@ const memoryRunsOut: Alert = {
   name: "EnsembleMemoryRunsOut",
   source: "member",
   severity: "warning",
-  expression: `${MEMORY_USED} > ${LIMITS.memoryShare} or ${HEAP_USED} > ${LIMITS.memoryShare}`,
+  expression: `${MEMORY_USED} > $<memoryPercent> or ${HEAP_USED} > $<memoryPercent>`,
   minutes: 10,
   condition: "a member uses more than 85 % of its memory or heap",
   summary: "Member $member of $ensemble uses {{ $value | humanizePercentage }} of its memory",
@@ -45,7 +44,7 @@ const dataFillsMemory: Alert = {
   severity: "warning",
   expression:
     "ensemble_data_memory_bytes{$scope} / ensemble_data_memory_max_bytes{$scope} " +
-    `>= ${LIMITS.dataRoomShare}`,
+    ">= $<dataRoomPercent>",
   minutes: 2,
   condition: "the data takes 80 % of the memory that the leader allows it",
   summary: "The data of $ensemble takes {{ $value | humanizePercentage }} of its room in memory",
@@ -93,7 +92,7 @@ const filesRunOut: Alert = {
   name: "EnsembleFilesRunOut",
   source: "member",
   severity: "warning",
-  expression: `${FILES_USED} > ${LIMITS.filesShare}`,
+  expression: `${FILES_USED} > $<filesPercent>`,
   minutes: 10,
   condition: "a member uses more than 80 % of its file descriptors",
   summary:

@@ -131,7 +131,7 @@ const leaderFlaps: Alert = {
   // A server adds to this count when it begins to lead. One that only searches does not.
   expression:
     "round(sum by ($group) (increase(leader_unavailable_time_count{$scope}" +
-    `[${LIMITS.newLeaders.minutes}m]))) > ${LIMITS.newLeaders.count}`,
+    `[${LIMITS.newLeaders.minutes}m]))) > $<newLeaders>`,
   minutes: 0,
   condition: "more than three new leaders in half an hour",
   summary: "$ensemble has had {{ $value }} new leaders in half an hour",

@@ -20,7 +20,7 @@ const certificateExpires: Alert = {
   name: "EnsembleCertificateExpires",
   source: "member",
   severity: "warning",
-  expression: `ensemble_tls_cert_left_seconds{$scope} < ${LIMITS.certificateDays} * 86400`,
+  expression: "ensemble_tls_cert_left_seconds{$scope} < $<certificateDays> * 86400",
   minutes: 10,
   condition: "a certificate expires within a week",
   summary:
@@ -54,7 +54,7 @@ const crlExpires: Alert = {
   name: "EnsembleCrlExpires",
   source: "member",
   severity: "warning",
-  expression: `ensemble_tls_crl_left_seconds{$scope} < ${LIMITS.revocationListHours} * 3600`,
+  expression: "ensemble_tls_crl_left_seconds{$scope} < $<revocationListHours> * 3600",
   minutes: 10,
   condition: "a revocation list expires within six hours",
   summary:

@@ -3,6 +3,7 @@
  * the objects for Prometheus.
  */
 import { PORT_MAX } from "../../base/index.ts";
+import { THRESHOLDS } from "../../monitoring/index.ts";
 import {
   NAME_LENGTH_MAX,
   preset,
@@ -134,6 +135,15 @@ export const METRICS_SCHEMA = group("Objects for Prometheus and Grafana.", {
   rules: group("A PrometheusRule with alerts.", {
     enabled: preset(flag("Whether to create it."), false),
     labels: textMap("Labels by which Prometheus selects it.", LABEL_LENGTH_MAX),
+    thresholds: choice(
+      "Other limits for these alerts. Commands and conditions keep the defaults.",
+      Object.fromEntries(
+        Object.entries(THRESHOLDS).map(([name, { per, description }]) => [
+          name,
+          whole(description, [0, per === 100 ? 100 : 1_000_000]),
+        ]),
+      ),
+    ),
     runbookUrl: matching(
       "Address of a copy of docs/runbooks, for the annotation runbook_url of alerts.",
       NAME_LENGTH_MAX,

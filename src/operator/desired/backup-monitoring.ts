@@ -50,7 +50,7 @@ export function buildArchiverMonitoring(
   // What was stopped on purpose is no reason for an alarm.
   const isAlarming = rules.enabled && !owner.spec.suspended && !hibernated;
   const scope = serviceScope({ namespace: owner.namespace, name: owner.spec.ensemble }, name);
-  const alerts = buildRules("archiver", scope, rules.runbookUrl);
+  const alerts = buildRules("archiver", scope, rules);
   return [
     build("ServiceMonitor", serviceMonitor, {
       selector: { matchLabels: backupLabels(name) },

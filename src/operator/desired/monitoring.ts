@@ -30,11 +30,11 @@ export function buildServiceMonitor(owner: Owner): SpecObject | null {
 /** Returns the PrometheusRule; null if it is not requested, or the ensemble is hibernated. */
 export function buildPrometheusRule(owner: Owner): SpecObject | null {
   const { ensemble } = owner;
-  const { enabled, labels, runbookUrl } = ensemble.spec.metrics.rules;
+  const { enabled, labels } = ensemble.spec.metrics.rules;
   // Members that were stopped on purpose are no reason for an alarm.
   if (!enabled || ensemble.spec.hibernated) return null;
   const { name, namespace } = ensemble.metadata;
-  const rules = buildRules("member", scopeOf(ensemble), runbookUrl);
+  const rules = buildRules("member", scopeOf(ensemble), ensemble.spec.metrics.rules);
   return buildChild(owner, {
     apiVersion: MONITORING_API,
     kind: "PrometheusRule",
