@@ -32,6 +32,7 @@ slice servers-tools "${vitest[@]}" test/integration/{admin,completion,doctor,fou
   test/integration/{rebalance,status,taken-ports,tutorial}.test.ts
 slice servers-operator "${vitest[@]}" \
   test/integration/{fence-command,local-ensemble,member,member-restore,operator*,up-*}.test.ts
+slice on-call "${vitest[@]}" test/integration/on-call/*.test.ts
 slice console "${vitest[@]}" test/integration/console/*.test.ts
 for part in 1 2; do
   slice "workers-$part" ENSEMBLE_TEST_WORKERS=2 npx vitest related test/support/client-workers.ts \

@@ -6,7 +6,8 @@
 import { safeParse } from "valibot";
 import { request as send } from "node:http";
 import { request as sendSecurely } from "node:https";
-import { isRecord } from "../base/index.ts";
+import { checkServerIdentity, type PeerCertificate } from "node:tls";
+import { isLoopback, isRecord } from "../base/index.ts";
 import { ANSWER_BYTES_MAX } from "../system/index.ts";
 import { ADMIN_COMMANDS, type AdminName, type AdminAnswer } from "./commands.ts";
 import { ANSWER_MS_MAX, failure, failureOfError, failureOfTimeout } from "./member.ts";
@@ -40,11 +41,28 @@ interface Page {
 const NOT_SERVING = "not currently serving";
 const OTHER_STORES = "its HTTPS uses the stores of ssl.quorum, not those for clients";
 
-/** Returns the admin port of a member: the given one, or else the one in its report. */
+/**
+ * Returns the admin port of a member: the given one, or else the one in its report. By default it
+ * listens on loopback, and so is not at the member's address.
+ */
 export function adminOf(
+  member: Member,
+  report: ServerReport,
+  options: AskOptions = {},
+): AdminAddress | null {
+  const named = nameAdmin(member, report, options);
+  const { localAdminHost: host } = report;
+  if (named === null || host === null || named.host !== member.address?.host) return named;
+  if (member.admin !== undefined && isLoopback(named.host)) return named;
+  const check = (_host: string, certificate: PeerCertificate): Error | undefined =>
+    checkServerIdentity(named.tls?.servername ?? named.host, certificate);
+  return { ...named, host, tls: named.tls && { checkServerIdentity: check, ...named.tls } };
+}
+
+function nameAdmin(
   { admin, address, tls: ownTls }: Member,
   { adminPort, isAdminSecure, needsAdminTls }: ServerReport,
-  { tls }: AskOptions = {},
+  { tls }: AskOptions,
 ): AdminAddress | null {
   const secure = isAdminSecure ? (ownTls ?? tls ?? {}) : undefined;
   if (admin !== undefined) return needsAdminTls ? { ...admin, tls: admin.tls ?? secure } : admin;

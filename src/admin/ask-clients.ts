@@ -51,7 +51,7 @@ function readDump(body: AdminAnswer<"dump">): Ephemerals {
 /** Returns the connections that have a session, with the time at which each began. */
 export function parseConnections(
   answer: AdminAnswer<"connections">,
-): (Connection & { readonly sinceMs: number })[] {
+): (Connection & { readonly sinceMs: number; readonly askedMs: number | undefined })[] {
   const rows = [...answer.connections, ...answer.secure_connections];
   return rows.flatMap(({ session_id: id, established, ...row }) => {
     if (typeof id === "number" && !(Number.isSafeInteger(id) && id !== 0)) return [];
@@ -60,6 +60,7 @@ export function parseConnections(
       address: row.remote_socket_address,
       session: BigInt.asUintN(64, BigInt(id)),
       timeoutMs: row.session_timeout,
+      askedMs: row.asked_timeout,
       lastOperation: row.last_operation,
       received: row.packets_received,
       sent: row.packets_sent,

@@ -20,7 +20,10 @@ export async function askOwnAdmin<Name extends AdminName>(
   const answer = await askCommand(admin, name, options);
   const port = `the admin port ${formatAddress(admin)}`;
   if (!answer.ok) {
-    const advice = answer.code === "connectionRefused" ? "; see admin.serverAddress" : "";
+    const advice =
+      answer.code === "connectionRefused"
+        ? "; run this on its machine, or see admin.serverAddress"
+        : "";
     return failure(answer.code, `${port} fails (${answer.message})${advice}`);
   }
   // Behind a tunnel or a container's port, the reported number may lead to another server.

@@ -2,8 +2,9 @@
  * Sends a four-letter word to a client port, on a connection of its own. The time and the size of
  * the answer are limited, because anything may listen at an address. Nothing here throws.
  */
-import { connect, isIP } from "node:net";
+import { connect, isIP, type Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
+import { isLoopback } from "../base/index.ts";
 import type { ServerAddress } from "../client/index.ts";
 import { ANSWER_MS_MAX, failure, failureOfError, failureOfTimeout } from "./member.ts";
 import type { Answer, AskOptions, Failure } from "./member.ts";
@@ -19,9 +20,10 @@ export async function askWord(
   options: AskOptions = {},
 ): Promise<Answer<string>> {
   const answer = await exchange(address, word, options);
+  const name = word.slice(0, 4);
   if (!answer.ok) return answer;
-  if (answer.value.startsWith(`${word} is not executed because it is not in the whitelist`)) {
-    return failure("notAllowed", `'${word}' is not in 4lw.commands.whitelist`);
+  if (answer.value.startsWith(`${name} is not executed because it is not in the whitelist`)) {
+    return failure("notAllowed", `'${name}' is not in 4lw.commands.whitelist`);
   }
   if (answer.value.startsWith("This ZooKeeper instance is not currently serving")) {
     return failure("notServing", "the server does not serve");
@@ -37,9 +39,17 @@ export async function askServer(
   address: ServerAddress,
   options: AskOptions = {},
 ): Promise<Answer<ServerReport>> {
-  const answer = await exchange(address, "srvr more", options);
+  let isLocal = false;
+  const answer = await exchange(
+    address,
+    "srvr more",
+    options,
+    ({ localAddress, remoteAddress = "" }) => {
+      isLocal = localAddress === remoteAddress || isLoopback(remoteAddress);
+    },
+  );
   if (!answer.ok) return answer;
-  const value = parseSrvr(answer.value);
+  const value = parseSrvr(answer.value, isLocal);
   return value === null ? failure("badAnswer", "not a ZooKeeper's answer") : { ok: true, value };
 }
 
@@ -47,6 +57,7 @@ function exchange(
   { host, port }: ServerAddress,
   question: string,
   { tls, timeoutMs = ANSWER_MS_MAX }: AskOptions,
+  connected?: (socket: Socket) => void,
 ): Promise<Answer<string>> {
   return new Promise((resolve) => {
     const name = isIP(host) === 0 ? { servername: host } : {};
@@ -62,6 +73,7 @@ function exchange(
     const timer = setTimeout(() => finish(failureOfTimeout(isConnected, timeoutMs)), timeoutMs);
     socket.on("connect", () => {
       isConnected = true;
+      connected?.(socket);
       socket.write(question);
     });
     socket.on("data", (chunk: Buffer) => {

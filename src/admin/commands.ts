@@ -14,7 +14,14 @@ import { memberState } from "./member-state.ts";
 const anyFields = v.looseObject({});
 const texts = v.array(text);
 const samples = v.array(v.nullable(number));
-const counts = { reads: number, writes: number, events: number, bytes: number };
+const counts = {
+  reads: number,
+  writes: number,
+  events: number,
+  bytes: number,
+  /** By their codes. 0.2.0 does not count them. */
+  errors: v.optional(v.record(text, number)),
+};
 
 /** Versions of ZooKeeper differ in these fields. */
 const connections = v.optional(
@@ -23,6 +30,7 @@ const connections = v.optional(
       remote_socket_address: v.fallback(text, ""),
       session_id: v.fallback(v.union([v.number(), v.bigint()]), 0),
       session_timeout: v.fallback(number, 0),
+      asked_timeout: v.optional(number),
       established: v.fallback(v.union([text, number]), ""),
       last_operation: v.fallback(text, ""),
       packets_received: v.fallback(number, 0),
@@ -140,6 +148,7 @@ export const ADMIN_COMMANDS = {
     sessions: v.array(
       v.object({ ...counts, session_id_hex: text, address: text, watches: v.optional(number, 0) }),
     ),
+    short_sessions: v.optional(v.array(v.object({ ...counts, address: text })), []),
   }),
   transfer_leadership: v.object({ leader_id: number, took_ms: number }),
 };

@@ -31,4 +31,11 @@ export {
   takesClients,
 } from "./parse-words.ts";
 export { RootLogin, type AdminLogins } from "./root-login.ts";
-export type { Cause, Connection, DataRoom, Mode, ServerReport } from "./parse-words.ts";
+export type {
+  Cause,
+  Connection,
+  DataRoom,
+  Mode,
+  PeerFailure,
+  ServerReport,
+} from "./parse-words.ts";

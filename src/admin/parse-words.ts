@@ -1,4 +1,5 @@
 /** Parses the answers to `srvr`, `mntr`, `conf` and `cons`, of Ensemble and of ZooKeeper. */
+import { isLoopback } from "../base/index.ts";
 import type { Concern } from "../health/index.ts";
 import { QuorumConfigError, WireError, parseQuorumConfig, parseStanding } from "../wire/index.ts";
 import type { QuorumConfig, Standing } from "../wire/index.ts";
@@ -11,6 +12,20 @@ export type Mode = (typeof MODES)[number];
 export interface Cause {
   readonly code: string;
   readonly message: string;
+}
+
+const PORT_KINDS = ["quorum", "election"] as const;
+const STAGES = ["name", "connect", "tls", "login"] as const;
+
+/** A port of another server to which connections fail again and again. */
+export interface PeerFailure {
+  readonly id: number;
+  readonly kind: (typeof PORT_KINDS)[number];
+  readonly address: string;
+  /** The step at which the last one failed. */
+  readonly stage: (typeof STAGES)[number];
+  /** How often, since when, and the last error. */
+  readonly text: string;
 }
 
 const ROOM_STATES = ["ample", "low", "full"] as const;
@@ -49,10 +64,17 @@ export interface ServerReport {
   /** Its history with the branch, also while it does not serve. 0.2.0 does not tell it. */
   readonly standing: Standing | null;
   readonly adminPort: number | null;
+  /** The loopback address of the admin port, if the server runs on this machine. */
+  readonly localAdminHost: string | null;
   readonly isAdminSecure: boolean;
   /** Whether the admin port takes no plain HTTP. */
   readonly needsAdminTls: boolean;
   readonly causes: readonly Cause[];
+  readonly peerFailures: readonly PeerFailure[];
+  /** For how long its ports have been open. */
+  readonly openMs: number | null;
+  /** How often its last reloads have failed, since when, and why. */
+  readonly failedReloads: string | null;
   /** On a leader: the learners that are in sync, and the last zxid that each has confirmed. */
   readonly learners: ReadonlyMap<number, bigint>;
   /** Only a leader or a standalone server tells it. */
@@ -68,8 +90,8 @@ export function takesClients({ mode, causes }: ServerReport): boolean {
   return mode !== null && causes.every(({ code }) => code !== "not-accepting-clients");
 }
 
-/** Returns null if the text is no answer to `srvr`. */
-export function parseSrvr(text: string): ServerReport | null {
+/** Returns null if the text is no answer to `srvr`. @param isLocal if this machine has sent it. */
+export function parseSrvr(text: string, isLocal = false): ServerReport | null {
   const all = (name: string, value = "(.*)"): string[][] =>
     Array.from(text.matchAll(new RegExp(`^${name}: ${value}$`, "gmu")), (match) => match.slice(1));
   const one = (name: string, value?: string): string | null => all(name, value)[0]?.[0] ?? null;
@@ -78,6 +100,7 @@ export function parseSrvr(text: string): ServerReport | null {
   if (mode === null && !text.includes("not currently serving")) return null;
   const zxid = one("Zxid", "(0x[0-9a-f]{1,16})");
   const [adminPort, scheme] = all("Admin port", "(\\d{1,5}) (https?)")[0] ?? [];
+  const adminHost = one("Admin address") ?? "";
   const learners = all("Learner", "(\\d+) (0x[0-9a-f]{1,16})");
   const concerns = all("Alert", "(\\w+) (fault|warning): (.*)").map(
     ([alert = "", weight, message = ""]) => ({ alert, isFault: weight === "fault", message }),
@@ -96,9 +119,13 @@ export function parseSrvr(text: string): ServerReport | null {
     historyId: one("History id"),
     standing: standingOf(one("Branch")),
     adminPort: Number(adminPort) < 2 ** 16 ? Number(adminPort) : null,
+    localAdminHost: isLocal && isLoopback(adminHost) ? adminHost : null,
     isAdminSecure: scheme === "https",
     needsAdminTls: all("Admin HTTPS", "(required)").length > 0,
     causes: all("Cause", "([a-z-]+): (.*)").map(([code = "", message = ""]) => ({ code, message })),
+    peerFailures: all("Failing", "(\\d+) (\\w+) (\\w+) (\\S+) (.*)").flatMap(peerFailureOf),
+    openMs: count("Ports open"),
+    failedReloads: one("Reloads"),
     learners: new Map(learners.map(([id, acked = ""]) => [Number(id), BigInt(acked)])),
     dataRoom: roomOf(
       all("Data room", "(\\w+) (\\d+) (\\d+) (\\d+) (\\d+)")[0] ?? [],
@@ -108,6 +135,11 @@ export function parseSrvr(text: string): ServerReport | null {
     concerns: count("Alerts") === null ? null : concerns,
     config: parseMembership(all("Member").join("\n")),
   };
+}
+
+function peerFailureOf([id, port, step, address = "", text = ""]: string[]): PeerFailure[] {
+  const [kind, stage] = [PORT_KINDS.find((it) => it === port), STAGES.find((it) => it === step)];
+  return kind && stage ? [{ id: Number(id), kind, stage, address, text }] : [];
 }
 
 function standingOf(text: string | null): Standing | null {

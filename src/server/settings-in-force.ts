@@ -3,7 +3,7 @@
  * table marks as live apply at once; all others wait for the next start. Members are not a setting
  * here: reconfiguration changes them, and edits the file as well.
  */
-import type { Logger } from "../base/index.ts";
+import { extendStreak, messageOf, type Logger, type Streak } from "../base/index.ts";
 import { quorumConfigOf, type LiveSettings, type ServerConfig } from "../config/index.ts";
 import { findConfigKey } from "../config/keys/index.ts";
 import { formatQuorumConfig } from "../wire/index.ts";
@@ -32,6 +32,7 @@ export class SettingsInForce {
   readonly #settings: Map<string, string>;
   #awaitingRestart: readonly string[] = [];
   #newest: ServerConfig;
+  #failedReloads: Streak | undefined;
   #rereadKeys: () => void = () => undefined;
   #changed: (reloaded: Reloaded) => void = () => undefined;
 
@@ -65,6 +66,11 @@ export class SettingsInForce {
     return this.#newest;
   }
 
+  /** By `performance.now()`. Undefined once a reload has succeeded. */
+  get failedReloads(): Streak | undefined {
+    return this.#failedReloads;
+  }
+
   /** Sets what rereads the keys of the disk at each reload. It may throw a ConfigError. */
   attachKeys(reread: () => void): void {
     this.#rereadKeys = reread;
@@ -81,6 +87,17 @@ export class SettingsInForce {
    * @throws ConfigError when the files cannot be used; in this case nothing changes.
    */
   reload(): Reloaded {
+    try {
+      const reloaded = this.#reload();
+      this.#failedReloads = undefined;
+      return reloaded;
+    } catch (error) {
+      this.#failedReloads = extendStreak(this.#failedReloads, messageOf(error), performance.now());
+      throw error;
+    }
+  }
+
+  #reload(): Reloaded {
     const next = this.#read();
     const changed = this.#changedKeys(next);
     // These two come first, because they open files and may fail.

@@ -38,6 +38,7 @@ import { KnownAddresses } from "./net/known-addresses.ts";
 import { ElectionNetwork, type ElectionNetworkOptions } from "./peers/election-network.ts";
 import { PeerGate } from "./peers/peer-gate.ts";
 import { PeerOddities } from "./peers/peer-oddities.ts";
+import { PeerReach } from "./peers/peer-reach.ts";
 import { SaslTransport } from "./peers/sasl-transport.ts";
 import { findMembers, type Members } from "./reconfig/find-members.ts";
 import { bindEndpoint } from "./reconfig/index.ts";
@@ -56,6 +57,8 @@ export interface StartServerOptions {
   readonly clock: Clock;
   /** Resolves the host names of peers, at each dial. @default the system's resolver */
   readonly lookup?: LookupFunction | undefined;
+  /** Whether to try the ports of the other voters from time to time. @default true */
+  readonly triesPeers?: boolean;
   /** Reads the configuration again. @default loads the file that it came from */
   readonly readConfig?: (() => ServerConfig) | undefined;
   /** Returns what `member_state` reports of restored data on the volume. @default nothing */
@@ -206,22 +209,20 @@ async function startOn(storage: Storage, context: MemberContext): Promise<Runnin
   const quotaReport = new QuotaReport(complaints);
   const memory = createMemoryGuard(context, complaints, processor.clientMemory, () => replica);
   const parts = { ...context, ...fromDisk, storage, metrics, quotaReport, oddities, memory };
-  const replica: Replica = createReplica(
-    loaded,
-    { ...parts, gate: context.sasl ?? context.gate },
-    processor,
-  );
+  const reach = new PeerReach(context.sasl ?? context.gate, context);
+  const replica: Replica = createReplica(loaded, { ...parts, gate: reach.transport }, processor);
   processor.attach(replica);
   const metricsService = createMetricsService({ ...parts, processor, replica, fileWatch });
   facts.attach({
     replica,
+    reach,
     ensemble: view,
     clients: processor,
     storage,
     memory,
     metrics: metricsService,
   });
-  const election = createElectionNetwork({ ...parts, failed: reject }, replica);
+  const election = createElectionNetwork({ ...parts, failed: reject }, replica, reach);
   const clients = createClientPorts(context, complaints, processor);
   facts.attachPorts(clients);
   const reaper = createReaper(replica, config, clock);
@@ -230,6 +231,7 @@ async function startOn(storage: Storage, context: MemberContext): Promise<Runnin
     if (handsOver) await processor.leadership.resign();
     if (handsOver) await processor.departure.stop();
     admin.close();
+    reach.stop();
     context.tls.stop();
     context.sasl?.stop();
     audit?.serverStopping();
@@ -251,6 +253,7 @@ async function startOn(storage: Storage, context: MemberContext): Promise<Runnin
   await openPorts(metricsService, replica, election, clients);
   files?.record(view.active, view.lastSeen);
   replica.start(election);
+  if (context.triesPeers !== false) reach.start();
   reaper.start();
   memory.start();
   const recorder = recordPast(facts, context.readiness, storage.stats.syncMs);
@@ -361,6 +364,7 @@ function createReaper(replica: Replica, config: ServerConfig, clock: Clock): Nod
 function createElectionNetwork(
   context: MemberContext & Pick<ElectionNetworkOptions, "oddities" | "failed">,
   replica: Replica,
+  reach: PeerReach,
 ): ElectionNetwork | undefined {
   const { config, sid, view, lookup, logger, oddities, failed } = context;
   const own = view.electionEndpoints.get(sid);
@@ -376,10 +380,11 @@ function createElectionNetwork(
     lookup,
     logger,
     oddities,
-    transport: context.sasl ?? context.gate,
+    transport: reach.transport,
     listenTriesMax: config.electionListenTriesMax,
     failed,
     received: (from, notification) => {
+      reach.heard(from, notification.standing !== undefined);
       replica.receiveNotification(from, notification);
     },
   });

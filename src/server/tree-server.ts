@@ -202,7 +202,7 @@ export class TreeServer implements ClientGate {
     // Sessions own nothing here, so they need not end.
   }
 
-  submit(): void {
+  submit(): never {
     throw new Error("A connection in read-only mode submits nothing");
   }
 

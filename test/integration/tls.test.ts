@@ -434,3 +434,17 @@ describe("A server with an unusable store", () => {
     expect(String(error)).not.toContain("secret-guess");
   });
 });
+
+test("each of two authorities with one name admits its clients, and nobody else", async () => {
+  const [twin, forger] = [new TestAuthority(), new TestAuthority()];
+  writeFileSync(join(folder, "trust.pem"), authority.credentials.cert + twin.credentials.cert);
+  const { secure: port } = await start([secure]);
+  const subject = { CN: "bob" };
+  for (const issuer of [authority, twin]) {
+    expect(await isLetIn(port, issuer.issue({ subject }))).toBe(true);
+    expect(await isLetIn(port, issuer.issue({ subject, days: [-2, -1] }))).toBe(false);
+    expect(await isLetIn(port, issuer.issue({ subject, usage: "serverAuth" }))).toBe(false);
+  }
+  expect(await isLetIn(port, forger.issue({ subject }))).toBe(false);
+  expect(await isLetIn(port, null)).toBe(false);
+});

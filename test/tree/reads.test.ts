@@ -13,6 +13,7 @@ import {
   writeReadRequest,
 } from "../../src/wire/index.ts";
 import type { Acl, Id, SetWatches } from "../../src/wire/index.ts";
+import { addBusyParent } from "../support/busy-parent.ts";
 import {
   LeaderRig,
   createBody,
@@ -312,6 +313,13 @@ describe("watches", () => {
       "2 /a/b -1",
     ]);
     expect(rig.watches.watchCount).toBe(3);
+  });
+
+  test("fires a child watch whose parent's counter has run out", () => {
+    const rig = new ReadRig();
+    addBusyParent(rig.tree, "/log", 2 ** 31 - 1);
+    rig.setWatches({ relativeZxid: 5n, childWatches: ["/log"] });
+    expect(rig.watcher.events).toEqual(["4 /log -1"]);
   });
 });
 

@@ -55,6 +55,10 @@ function explainFailure(failure: Failure, admin: AdminAddress): ActionError {
     return new ActionError("failed", `${server} cannot do this: ${message}`);
   }
   const mayHaveArrived = code === "silent" || code === "closed";
-  const doubt = mayHaveArrived ? ". The change may have been made: look first" : "";
+  const where =
+    code === "connectionRefused"
+      ? ". By default it listens on loopback: run this on its machine"
+      : "";
+  const doubt = mayHaveArrived ? ". The change may have been made: look first" : where;
   return new ActionError("notServing", `${server} does not answer: ${message}${doubt}`);
 }

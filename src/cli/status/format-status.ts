@@ -17,8 +17,10 @@ const heading = ["ID", "ROLE", "SERVER", "STATE", "ZXID", "LAG", "WRITE P99", "S
 export function formatStatus(status: Status, paint: Paint): string[] {
   const { state, ensemble, reason, members, unknown, next } = status;
   const name = ensemble === null ? "The ensemble" : `Ensemble ${ensemble.slice(0, 8)}`;
-  const details = members.flatMap(({ name: server, problem, detail }) =>
-    problem === null || detail === null ? [] : `${server}: ${detail}`,
+  const told = members.filter(({ problem, detail }) => problem !== null && detail !== null);
+  const details = Array.from(
+    Map.groupBy(told, ({ detail }) => detail),
+    ([detail, same]) => `${same.map((member) => member.name).join(", ")}: ${detail}`,
   );
   const rows = members.map((member) => formatRow(member, paint));
   const steps = next.length === 0 ? ["nothing to do"] : next;

@@ -1,5 +1,11 @@
 /** Prints the result of `top` for people. */
-import { formatBytes, formatCount, formatDuration, orDash } from "../../base/index.ts";
+import {
+  formatBytes,
+  formatCount,
+  formatDuration,
+  formatErrors,
+  orDash,
+} from "../../base/index.ts";
 import type { Load, Rates } from "../../diagnose/index.ts";
 import { escapeLine } from "../../system/index.ts";
 import type { Paint } from "../shared/output/output.ts";
@@ -13,7 +19,7 @@ export interface Layout {
   readonly lines: number;
 }
 
-const rateHeading = ["REQ/S", "READS/S", "WRITES/S", "BYTES/S", "EVENTS/S"];
+const rateHeading = ["REQ/S", "READS/S", "WRITES/S", "BYTES/S", "EVENTS/S", "ERRORS/S"];
 
 export function formatLoad(load: Load, paint: Paint, { view, lines }: Layout): string[] {
   const head = [
@@ -47,7 +53,7 @@ export function formatLoad(load: Load, paint: Paint, { view, lines }: Layout): s
 
 function formatTotals(load: Load): string[] {
   const { servers, serving, leader, total, writeMeanMs, syncMeanMs, outstanding } = load;
-  const [requests, reads, writes, bytes, events] = formatRates(total);
+  const [requests, reads, writes, bytes, events, errors] = formatRates(total);
   const state = [
     `${serving} of ${servers} serving`,
     ...(leader === null ? [] : [`leader ${leader}`]),
@@ -58,12 +64,21 @@ function formatTotals(load: Load): string[] {
   const rates = [
     total.reads === null ? `${requests} requests` : `${reads} reads, ${writes} writes`,
     ...(total.events === null ? [] : [`${events} watch events, ${bytes}`]),
+    ...((total.errors ?? 0) > 0 ? [`errors: ${errors}`] : []),
   ];
   return [state.join("   "), `Per second: ${rates.join(", ")}${load.sampled ? " (sampled)" : ""}`];
 }
 
-function formatRates({ requests, reads, writes, bytes, events }: Rates) {
+function formatRates(rates: Rates) {
+  const { requests, reads, writes, bytes, events } = rates;
   const count = (rate: number | null): string => orDash(rate, formatCount);
   const size = orDash(bytes, formatBytes);
-  return [count(requests), count(reads), count(writes), size, count(events)] as const;
+  return [
+    count(requests),
+    count(reads),
+    count(writes),
+    size,
+    count(events),
+    escapeLine(formatErrors(rates)),
+  ] as const;
 }

@@ -9,6 +9,8 @@ export interface RatesView {
   readonly writes: number | null;
   readonly events: number | null;
   readonly bytes: number | null;
+  readonly errors: number | null;
+  readonly errorCodes: Readonly<Record<string, number>>;
 }
 
 export interface LoadView {

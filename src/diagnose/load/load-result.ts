@@ -8,6 +8,9 @@ export interface Rates {
   /** Watch events. */
   readonly events: number | null;
   readonly bytes: number | null;
+  /** The requests that have failed, and the same by their codes, the most frequent first. */
+  readonly errors: number | null;
+  readonly errorCodes: Readonly<Record<string, number>>;
 }
 
 export interface PathLoad extends Rates {
@@ -17,6 +20,7 @@ export interface PathLoad extends Rates {
 
 export interface ClientLoad extends Rates {
   readonly address: string;
+  /** `short` for all sessions of the address that have ended, or are too many for the table. */
   readonly session: string;
   /** The name of the member that the client is connected to. */
   readonly server: string;

@@ -21,7 +21,14 @@ export interface MemberLoad {
   readonly clients: readonly ClientLoad[];
 }
 
-const unknownRates = { reads: null, writes: null, events: null, bytes: null };
+const unknownRates = {
+  reads: null,
+  writes: null,
+  events: null,
+  bytes: null,
+  errors: null,
+  errorCodes: {},
+};
 
 /** Returns the load that the member's own clients make. */
 export function loadOfMember(interval: Interval): MemberLoad {
@@ -73,7 +80,7 @@ export function loadOfNamespaces(interval: Interval, kind: "read" | "write"): Pa
     if (requests <= 0) return [];
     const [reads, writes] = kind === "read" ? [requests, 0] : [0, requests];
     const bytes = (to.sum - from.sum) / secondsOf(interval);
-    return { path: `/${name}`, requests, reads, writes, events: null, bytes };
+    return { path: `/${name}`, requests, ...unknownRates, reads, writes, bytes };
   });
 }
 
@@ -93,19 +100,27 @@ function namespacesOf(monitor: Monitor, kind: string): Map<string, { count: numb
 
 type Traffic = AdminAnswer<"traffic">;
 
-function loadOfTraffic({ seconds, total, paths, sessions }: Traffic, server: string): MemberLoad {
+function loadOfTraffic(traffic: Traffic, server: string): MemberLoad {
+  const { seconds, total, paths, sessions, short_sessions: short } = traffic;
   const rate = (count: number): number => (seconds > 0 ? count / seconds : 0);
-  const ratesOf = ({ reads, writes, events, bytes }: Traffic["total"]): Rates => ({
+  const ratesOf = ({ reads, writes, events, bytes, errors }: Traffic["total"]): Rates => ({
     requests: rate(reads + writes),
     reads: rate(reads),
     writes: rate(writes),
     events: rate(events),
     bytes: rate(bytes),
+    errors: errors ? rate(Object.values(errors).reduce((sum, count) => sum + count, 0)) : null,
+    errorCodes: Object.fromEntries(
+      Object.entries(errors ?? {}).map(([code, count]) => [code, rate(count)]),
+    ),
   });
   return {
     total: ratesOf(total),
     paths: paths.map((counts) => ({ path: counts.path, ...ratesOf(counts) })),
-    clients: sessions.map((counts) => {
+    clients: [
+      ...sessions,
+      ...short.map((row) => ({ ...row, session_id_hex: "short", watches: 0 })),
+    ].map((counts) => {
       const { address, session_id_hex: session, watches } = counts;
       return { address, session, server, ...ratesOf(counts), watches };
     }),

@@ -45,7 +45,7 @@ function pathOf({ path }: PathLoad): string {
 
 /** Adds what is known, and rounds it. */
 function add(parts: readonly Rates[]): Rates {
-  const sumOf = (name: keyof Rates): number | null => {
+  const sumOf = (name: Exclude<keyof Rates, "errorCodes">): number | null => {
     const known = parts.flatMap((part) => part[name] ?? []);
     if (known.length === 0) return null;
     return Math.round(known.reduce((sum, value) => sum + value, 0) * 10) / 10;
@@ -56,7 +56,17 @@ function add(parts: readonly Rates[]): Rates {
     writes: sumOf("writes"),
     events: sumOf("events"),
     bytes: sumOf("bytes"),
+    errors: sumOf("errors"),
+    errorCodes: addCodes(parts),
   };
+}
+
+function addCodes(parts: readonly Rates[]): Rates["errorCodes"] {
+  const sums = new Map<string, number>();
+  for (const [code, rate] of parts.flatMap(({ errorCodes }) => Object.entries(errorCodes))) {
+    sums.set(code, Math.round(((sums.get(code) ?? 0) + rate) * 10) / 10);
+  }
+  return Object.fromEntries([...sums].sort(([, left], [, right]) => right - left));
 }
 
 function heaviest<Row extends Rates>(rows: Row[]): Row[] {

@@ -7,7 +7,16 @@ import { isListWhole, isStandalone } from "./conclude.ts";
 import { adviseOnRoom } from "./data-room.ts";
 import { isIncomplete, reportOf, type Observation } from "./gather-status.ts";
 import { stepForAlert } from "./member-alerts.ts";
-import { isFault, isTurnedAway, needsChoice, rankOf, stepFor, type Problem } from "./problems.ts";
+import {
+  followsFromLinks,
+  isFault,
+  isLinkFault,
+  isTurnedAway,
+  needsChoice,
+  rankOf,
+  stepFor,
+  type Problem,
+} from "./problems.ts";
 import type { MemberStatus, Status } from "./status-result.ts";
 
 /** These follow from a lack of quorum, which has its cause in the other members. */
@@ -50,9 +59,13 @@ export function adviseOn(known: Known, observation: Observation, doctor: string)
 
 /** Returns the steps for the alerts and for the room in memory, the faults first. */
 export function adviseOnAlerts({ members, alerts, dataRoom }: Known): string[] {
-  const steps = alerts.map((alert) => {
-    const member = members.find(({ name }) => name === alert.server);
-    return stepForAlert(alert, member === undefined ? null : nameOf(member));
+  const groups = Map.groupBy(
+    alerts,
+    ({ alert, message, server }) => `${alert} ${server === null} ${message}`,
+  );
+  const steps = Array.from(groups.values(), (same) => {
+    const named = members.filter(({ name }) => same.some(({ server }) => server === name));
+    return stepForAlert(same[0]!, named.length === 0 ? null : namesOf(named));
   });
   const room = adviseOnRoom(dataRoom);
   return dataRoom?.state === "full" ? [...room, ...steps] : [...steps, ...room];
@@ -84,10 +97,17 @@ function adviseOnMembers({ members }: Known, areOthersUnknown: boolean): string[
     .filter(({ problem }) => !isFault(problem))
     .sort((left, right) => rankOf(left.problem) - rankOf(right.problem));
   const hasLeader = members.some(({ role }) => role === "leader" || role === "standalone");
-  const causes = troubled.filter(({ problem }) => hasLeader || !effects.has(problem));
-  return (causes.length > 0 || areOthersUnknown ? causes : troubled)
-    .filter(({ problem }) => !needsChoice(problem) && problem !== "tooFewWholeDisks")
-    .map((member) => stepFor(member.problem, nameOf(member)));
+  const hasLinkFault = troubled.some(({ problem }) => isLinkFault(problem));
+  const causes = troubled.filter(({ problem }) =>
+    hasLinkFault ? !followsFromLinks(problem) : hasLeader || !effects.has(problem),
+  );
+  const shown = (causes.length > 0 || areOthersUnknown ? causes : troubled).filter(
+    ({ problem }) => !needsChoice(problem) && problem !== "tooFewWholeDisks",
+  );
+  return Array.from(
+    Map.groupBy(shown, ({ problem }) => problem),
+    ([problem, same]) => stepFor(problem, namesOf(same)),
+  );
 }
 
 /** Names the whole disk with the most data, because `recover` refuses all that are not whole. */
@@ -141,4 +161,8 @@ export function listUnknown(observation: Observation, members: readonly MemberSt
 
 function nameOf({ id, name }: Pick<MemberStatus, "id" | "name">): string {
   return id === null ? `the server at ${name}` : `server ${id} (${name})`;
+}
+
+function namesOf(members: readonly Pick<MemberStatus, "id" | "name">[]): string {
+  return new Intl.ListFormat("en-GB").format(members.map(nameOf));
 }

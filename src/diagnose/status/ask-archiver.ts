@@ -11,6 +11,7 @@ const page = v.object({
   lagSeconds: v.nullable(v.number()),
   drillAgeSeconds: v.optional(v.number(), 0),
   lastError: v.nullable(v.string()),
+  problems: v.optional(v.array(v.string()), []),
 });
 
 export async function askArchiver(
@@ -25,14 +26,20 @@ export async function askArchiver(
   if (!answer.ok) return [found("EnsembleNotArchived", `does not answer (${answer.message})`)];
   const { success, output } = v.safeParse(page, answer.value.body);
   if (!success) return [found("EnsembleNotArchived", "gives no status: is it its --health-port?")];
-  const { following, lagSeconds, drillAgeSeconds, lastError } = output;
+  const {
+    following,
+    lagSeconds,
+    drillAgeSeconds,
+    lastError,
+    problems: [problem],
+  } = output;
   const alerts: MemberAlert[] = [];
-  const why = lastError === null ? "" : ` (${lastError})`;
+  const why = (problem ?? lastError) === null ? "" : ` (${problem ?? lastError})`;
   if (!following) alerts.push(found("EnsembleNotArchived", `does not follow the ensemble${why}`));
   else if (lagSeconds !== null && lagSeconds > LIMITS.archiveLagSeconds) {
     const lag = formatDuration(lagSeconds * 1000);
     alerts.push(found("EnsembleNotArchived", `is ${lag} behind${why}`));
-  }
+  } else if (problem !== undefined) alerts.push(found("EnsembleNotArchived", `is not ready${why}`));
   if (drillAgeSeconds > LIMITS.drillDays * 86_400) {
     const age = formatDuration(drillAgeSeconds * 1000);
     alerts.push(found("EnsembleArchiveNotVerified", `has had no good drill for ${age}`));

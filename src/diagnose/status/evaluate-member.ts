@@ -9,6 +9,7 @@ import {
   type Probe,
   type Observation,
 } from "./gather-status.ts";
+import { findLinkFault } from "./link-faults.ts";
 import { concernsOf } from "./member-alerts.ts";
 import { isRefusal, problemOfCause, problemOfFault, rankOf, type Problem } from "./problems.ts";
 
@@ -22,7 +23,13 @@ export interface Verdict {
 
 export function evaluateMember(probe: Probe, observation: Observation): Verdict {
   const { report } = probe;
-  if (report?.ok === true) return evaluateReport(probe, report.value, observation);
+  if (report?.ok === true) {
+    const own = evaluateReport(probe, report.value, observation);
+    const fault = findLinkFault(probe, observation.probes);
+    const isCause =
+      fault !== null && (own.problem === null || rankOf(fault.problem) < rankOf(own.problem));
+    return isCause ? { ...own, ...fault } : own;
+  }
   if (probe.isRecovering === true) return out("recovering");
   if (probe.member.isStopped === true) return out("connectionRefused");
   const code = report?.code ?? "noAddress";
@@ -89,8 +96,10 @@ function evaluateReport(probe: Probe, report: ServerReport, observation: Observa
     return out("writesHang", `Requests without an answer: ${report.outstanding ?? 0}`);
   if (probe.isBehind === true) return out("behind");
   const fault = concernsOf(probe, observation).find(({ isFault }) => isFault);
-  const problem = fault === undefined ? null : problemOfFault(fault.alert);
-  return { problem, detail: fault?.message ?? null, isInSync: true };
+  if (fault !== undefined)
+    return { problem: problemOfFault(fault.alert), detail: fault.message, isInSync: true };
+  const { failedReloads: detail } = report;
+  return { problem: detail === null ? null : "reloadFails", detail, isInSync: true };
 }
 
 function isForeign(probe: Probe, { probes, config }: Observation): boolean {

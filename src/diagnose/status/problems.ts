@@ -51,7 +51,39 @@ const wordings = {
       `see with 'ss -tanp' what holds the port of ${who}: ` +
       "end another program, but correct myid if it is a server of this ensemble",
   ],
-  cannotListen: ["cannot listen", (who) => `correct the server.N line of ${who}, or its DNS name`],
+  cannotListen: [
+    "cannot listen",
+    (who) => `correct the file myid of ${who}, its server.N line, or its DNS name, and restart it`,
+  ],
+  wrongAddress: [
+    "wrong address",
+    (who) =>
+      `correct the server.N lines of ${who} and restart it, or correct its DNS or /etc/hosts`,
+  ],
+  portClosed: [
+    "port closed",
+    (who) =>
+      `open the quorum and election ports of ${who} to the other servers, ` +
+      "and check that they resolve its name to its address",
+  ],
+  cannotDial: [
+    "cut off",
+    (who) =>
+      `let ${who} through to the quorum and election ports of ` +
+      "the others: check its firewall and its routes",
+  ],
+  peerTlsFails: [
+    "quorum TLS fails",
+    (who) =>
+      `give ${who} a valid certificate for the host of its server.N line, and ` +
+      "the trust store and the ssl.quorum settings of the others",
+  ],
+  peerLoginFails: [
+    "login fails",
+    (who) =>
+      `give ${who} the JAAS password or keytab and the quorum.auth ` +
+      "settings of the others, and restart it",
+  ],
   connectionRefused: [
     "not running",
     (who) => `start ${who}; if it ends or is still loading its data, its log tells why`,
@@ -87,6 +119,12 @@ const wordings = {
     "damaged history",
     (who) => `check the disk of ${who}; it votes again when a leader has sent it all data`,
   ],
+  joinFails: [
+    "cannot join",
+    (who) =>
+      `check the network between ${who} and the other servers, also for packets of ` +
+      "full size ('ping -M do -s 1472'), and then its disk and its log",
+  ],
   behind: ["behind", (who) => `check the disk and the network of ${who}; 'top' shows the load`],
   notInSync: ["not in sync", (who) => `check the network between ${who} and the leader`],
   synchronising: ["synchronising", readLog],
@@ -109,6 +147,12 @@ const wordings = {
   diskNearlyFull: ["disk nearly full", fixOf("EnsembleVolumeFills")],
   certificateExpired: ["certificate expired", fixOf("EnsembleCertificateExpires")],
   crlExpired: ["CRL expired", fixOf("EnsembleCrlExpires")],
+  reloadFails: [
+    "reload fails",
+    (who) =>
+      `correct the files of ${who}, and repeat the admin ` +
+      "command 'reload': a restart would fail now",
+  ],
   fault: ["has a fault", (who) => `read the log of ${who}`],
 } as const satisfies Record<string, Wording>;
 
@@ -133,6 +177,18 @@ export function needsChoice(problem: Problem | null): boolean {
 
 export function problemOfFault(alert: string): Problem {
   return FAULTS.get(alert) ?? "fault";
+}
+
+/** True if connections between this member and others fail. */
+export function isLinkFault(problem: Problem | null): boolean {
+  return ["wrongAddress", "portClosed", "cannotDial", "peerTlsFails", "peerLoginFails"].includes(
+    problem ?? "",
+  );
+}
+
+/** True if connections that fail are enough to explain a problem. */
+export function followsFromLinks(problem: Problem): boolean {
+  return rankOf(problem) >= rankOf("joinFails") && rankOf(problem) <= rankOf("lookingForLeader");
 }
 
 /** Whether the server runs, but turns this caller away. That tells nothing about its health. */

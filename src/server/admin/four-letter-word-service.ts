@@ -10,6 +10,7 @@ import { FOUR_LETTER_WORDS } from "../../config/index.ts";
 import type { ClientConnection } from "../clients/client-connection.ts";
 import type { WordOutcome } from "../clients/framed-socket.ts";
 import type { ClientSocket } from "../net/client-socket.ts";
+import { withCutTimeouts } from "./connection-report.ts";
 import { answerFourLetterWord, type WordAnswer } from "./four-letter-words.ts";
 import type { Readiness } from "./readiness.ts";
 import { asksForDetails, formatDetails } from "./server-details.ts";
@@ -71,7 +72,10 @@ export class FourLetterWordService {
       return String(this.#traceMask.value);
     }
     if (word === "srvr" && asksForDetails(rest)) return this.#askForDetails(caller);
-    return answerFourLetterWord(word, this.#facts, this.#traceMask, caller);
+    const answer = answerFourLetterWord(word, this.#facts, this.#traceMask, caller);
+    const hasMore = word === "cons" && asksForDetails(rest) && this.#facts.mode !== null;
+    if (!hasMore || answer instanceof Promise) return answer;
+    return withCutTimeouts(answer, this.#facts.connectionsAt(caller));
   }
 
   async #askForDetails(caller: ClientConnection): Promise<string> {

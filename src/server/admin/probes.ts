@@ -7,6 +7,7 @@
  *
  * A probe that fails answers 503, with causes that programs can tell apart.
  */
+import { describeStreak, formatAddress, formatDuration } from "../../base/index.ts";
 import { findTlsWarnings } from "./commands/tls-commands.ts";
 import { diskCause } from "./disk-checks.ts";
 import type { Readiness, ReadinessCause } from "./readiness.ts";
@@ -21,6 +22,9 @@ const recovering: ReadinessCause = {
   message: "The server is reading its snapshot and its log",
 };
 
+/** A join that has not advanced for so long is not worth waiting for. */
+const IDLE_MS_MAX = 5000;
+
 export class Probes {
   readonly #facts: ServerFacts;
   readonly #readiness: Readiness;
@@ -30,6 +34,7 @@ export class Probes {
     this.#facts = facts;
     this.#readiness = readiness;
     readiness.add(() => this.#checkService());
+    readiness.add(() => this.#checkJoins());
     readiness.add(() => this.#checkVolume());
     readiness.add(() => this.#checkQuorumOfDisks());
     readiness.add(() => this.#checkEnsemble());
@@ -81,6 +86,29 @@ export class Probes {
       };
     }
     return { code: "not-serving", message: "The server is stopping" };
+  }
+
+  #checkJoins(): ReadinessCause | null {
+    const { parts, clock, sid } = this.#facts;
+    if (parts === undefined) return null;
+    const { failedJoins: failed, joinIdleMs, leaderSid, rejection } = parts.replica.peer;
+    const isIdle = joinIdleMs >= IDLE_MS_MAX;
+    // One short attempt fails whenever a leader is lost at the wrong moment.
+    const repeats =
+      failed !== undefined && (failed.count > 2 || failed.lastMs - failed.sinceMs >= IDLE_MS_MAX);
+    if (rejection !== undefined || !(isIdle || repeats)) return null;
+    const leader = (isIdle ? leaderSid : failed?.leader) ?? sid;
+    const endpoint = parts.ensemble.quorumEndpoints.get(leader);
+    const at = endpoint === undefined ? "" : ` at ${formatAddress(endpoint)}`;
+    const what =
+      leader === sid
+        ? `It was elected, but no quorum has joined it${at}`
+        : `It cannot join server ${leader}${at}`;
+    const facts = [
+      ...(isIdle ? [`nothing has come for ${formatDuration(joinIdleMs)}`] : []),
+      ...(failed === undefined ? [] : [describeStreak(failed, clock.monotonicMs())]),
+    ];
+    return { code: "join-fails", message: `${what}: ${facts.join(", and ")}` };
   }
 
   #checkVolume(): ReadinessCause | null {

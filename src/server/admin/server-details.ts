@@ -3,6 +3,7 @@
  * With them, the client port alone tells why a server is not ready. The answer to plain `srvr`
  * stays ZooKeeper's, and ZooKeeper ignores the second word.
  */
+import { describeStreak, isLoopback } from "../../base/index.ts";
 import { CONFIG_PATH, isAllowed } from "../../tree/index.ts";
 import {
   Perms,
@@ -15,7 +16,7 @@ import type { ClientConnection } from "../clients/client-connection.ts";
 import type { ReadinessCause } from "./readiness.ts";
 import type { ServerFacts } from "./server-facts.ts";
 
-/** Whether the bytes after `srvr` ask for the details. */
+/** Whether the bytes after `srvr` or `cons` ask for the details. */
 export function asksForDetails(rest: Buffer): boolean {
   return rest.toString("latin1", 0, 5) === " more";
 }
@@ -39,8 +40,10 @@ export function formatDetails(
     ...(historyId === null ? [] : [`History id: ${historyId}`]),
     ...(parts === undefined ? [] : [`Branch: ${formatStanding(parts.replica.peer.standing)}`]),
     ...(adminPort === null ? [] : [`Admin port: ${adminPort} ${scheme}`]),
+    ...(isLoopback(config.admin.address) ? [`Admin address: ${config.admin.address}`] : []),
     ...(facts.tls.admin?.settings.takesPlain === false ? ["Admin HTTPS: required"] : []),
     ...causes.map(({ code, message }) => `Cause: ${code}: ${message.replaceAll("\n", " ")}`),
+    ...formatFailures(facts),
     ...learners
       .filter(({ stage }) => stage === "synced")
       .map(({ sid, reachedZxid }) => `Learner: ${sid} ${formatHex(reachedZxid)}`),
@@ -49,6 +52,19 @@ export function formatDetails(
     ...members.map((line) => `Member: ${line}`),
   ];
   return `${lines.join("\n")}\n`;
+}
+
+/** Returns what fails again and again. An error of a reload may quote settings, as `conf` does. */
+function formatFailures({ parts, settings, config, openMs }: ServerFacts): string[] {
+  const { failedReloads: reloads } = settings;
+  const error = config.live.fourLetterWords.has("conf") ? {} : { error: "see its log" };
+  return [
+    `Ports open: ${openMs}`,
+    ...(parts?.reach.failures ?? []).map(
+      ({ id, kind, stage, address, text }) => `Failing: ${id} ${kind} ${stage} ${address} ${text}`,
+    ),
+    ...(reloads ? [`Reloads: ${describeStreak({ ...reloads, ...error }, performance.now())}`] : []),
+  ].map((line) => line.replaceAll(/\s/gu, " "));
 }
 
 /** Returns a leader's room for data, and the largest subtrees that the caller could find anyway. */

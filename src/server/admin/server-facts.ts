@@ -22,6 +22,7 @@ import type { MetricsService, ServerMetrics } from "../metrics/index.ts";
 import type { ConnectionStatistics } from "../metrics/statistics.ts";
 import { EventRing, SampleRing } from "../past/index.ts";
 import type { PeerGate } from "../peers/peer-gate.ts";
+import type { PeerReach } from "../peers/peer-reach.ts";
 import type { EnsembleView } from "../reconfig/index.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { Leadership } from "../requests/leadership.ts";
@@ -76,6 +77,7 @@ export type MonitorValue = readonly [name: string, value: number | bigint | stri
 /** The parts of a server that has read its disk. */
 export interface ServerParts {
   readonly replica: Replica;
+  readonly reach: Pick<PeerReach, "failures">;
   /** The members of the ensemble. */
   readonly ensemble: EnsembleView;
   readonly clients: ClientSide;
@@ -108,6 +110,7 @@ export class ServerFacts {
   /** The time of the last `shed_connections`; null if there was none. */
   shedAtMs: number | null = null;
   readonly #startedAtMs: number;
+  #openedAtMs = 0;
   #parts: ServerParts | undefined;
   #ports: ListeningPorts = { plainPort: 0, securePort: 0 };
 
@@ -131,6 +134,7 @@ export class ServerFacts {
   /** Adds the ports for clients; their numbers may change later. */
   attachPorts(ports: ListeningPorts): void {
     this.#ports = ports;
+    this.#openedAtMs = this.clock.monotonicMs();
   }
 
   get ports(): ListeningPorts {
@@ -214,6 +218,11 @@ export class ServerFacts {
   /** Syncs of the log that took longer than `fsync.warningthresholdms`. */
   get slowSyncCount(): number {
     return this.#whole().storage.stats.slowSyncCount;
+  }
+
+  /** Time since the server has opened its ports. */
+  get openMs(): number {
+    return Math.floor(this.clock.monotonicMs() - this.#openedAtMs);
   }
 
   get uptimeMs(): number {

@@ -47,6 +47,8 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
   readonly connectedAtMs: number;
   sessionId = 0n;
   timeoutMs = 0;
+  /** The timeout that the client has asked for. */
+  askedTimeoutMs = 0;
   /** Transactions up to this zxid belong to earlier connections of the session. */
   answersAfterZxid = 0n;
   /**
@@ -167,7 +169,7 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
   }
 
   /** Answers the request that `waitingFor` has returned, if it still waits. */
-  applied(header: TxnHeader, reply: TxnReply): void {
+  applied(header: TxnHeader, reply: TxnReply, outcome: number): void {
     const head = this.#pending.waitingFor(header);
     if (head === undefined) return;
     this.#pending.shift();
@@ -176,6 +178,7 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
       this.destroy();
       return;
     }
+    this.#gate.traffic.ended(head.counted, outcome);
     // A leader on another server does not know local sessions, and takes them for expired.
     const isUnknown = this.isLocal && reply.err === ErrorCode.sessionExpired;
     const err = isUnknown ? ErrorCode.ephemeralOnLocalSession : reply.err;
@@ -318,7 +321,12 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
     } else if (this.#isReplicated(type)) {
       const body = reader.readRest();
       const added = this.#pending.add({ xid, type, body: null, bytes, err: ErrorCode.ok }, body);
-      this.#gate.submit(this, { xid, type, body, hasCreate2: added.plainCreates !== null });
+      added.counted = this.#gate.submit(this, {
+        xid,
+        type,
+        body,
+        hasCreate2: added.plainCreates !== null,
+      });
     } else if (type === OpCode.sync) {
       this.#pending.add({ xid, type, body: null, bytes, err: ErrorCode.ok });
       this.#gate.sync(this, readPathRequest(reader));
@@ -377,7 +385,7 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
     const bytes = this.#endReply(frame);
     if (this.#gate.traffic.picksRead(bytes)) {
       reader.rewind(start);
-      this.#gate.traffic.countRead(this, type, reader, bytes);
+      this.#gate.traffic.countRead(this, type, reader, { bytes, err });
     }
     if (bytes <= this.#frameBytesMax) return;
     this.#gate.outputTooLong(this, { type, path: pathOfRead(type, reader, start), bytes });

@@ -14,7 +14,7 @@ import type { WordOutcome } from "./framed-socket.ts";
 import type { RequestLimits } from "../limits/index.ts";
 import type { ServerMetrics } from "../metrics/index.ts";
 import type { ConnectionStatistics } from "../metrics/statistics.ts";
-import type { Traffic } from "../traffic/index.ts";
+import type { Counted, Traffic } from "../traffic/index.ts";
 
 /** A client's certificate and port. */
 export interface AcceptedClient {
@@ -51,7 +51,7 @@ export interface ConnectionGate<Connection> {
   /** Handles the first frame of the connection. */
   connect(connection: Connection, request: ConnectRequest): void;
   /** Submits a write or a closeSession; the connection gets the transaction when it is applied. */
-  submit(connection: Connection, request: ClientRequest): void;
+  submit(connection: Connection, request: ClientRequest): Counted | null;
   /** Ends the client's session without waiting for a transaction: a local or a refused one. */
   endLocal(connection: Connection): void;
   sync(connection: Connection, path: string): void;

@@ -10,6 +10,7 @@ import type { ReadService } from "../../tree/index.ts";
 import { ErrorCode, OpCode, isKeeperWrite, type TxnHeader } from "../../wire/index.ts";
 import type { Identity } from "../auth/index.ts";
 import { BACKLOG_BYTES_MAX, type LimitedConnection, type RequestLimits } from "../limits/index.ts";
+import type { Counted } from "../traffic/index.ts";
 import { PauseReason, type FramedSocket } from "./framed-socket.ts";
 import { findPlainCreates } from "./multi-stats.ts";
 import type { RequestCount } from "./request-count.ts";
@@ -35,9 +36,14 @@ export interface PendingRequest {
   readonly expectedBytes: number;
   /** For a multi with a create2, the result of `findPlainCreates`; otherwise null. */
   readonly plainCreates: ReadonlySet<number> | null;
+  /** Set if a write is among the samples of the traffic. */
+  counted: Counted | null;
 }
 
-type NewRequest = Omit<PendingRequest, "receivedAtMs" | "expectedBytes" | "plainCreates">;
+type NewRequest = Omit<
+  PendingRequest,
+  "receivedAtMs" | "expectedBytes" | "plainCreates" | "counted"
+>;
 
 interface Connection extends LimitedConnection {
   readonly sessionId: bigint;
@@ -77,7 +83,17 @@ export class PendingRequests {
     const receivedAtMs = this.#services.turnMs();
     const isMulti = type === OpCode.multi && written !== undefined;
     const plainCreates = isMulti ? findPlainCreates(written) : null;
-    const request = { xid, type, body, bytes, err, receivedAtMs, expectedBytes, plainCreates };
+    const request = {
+      xid,
+      type,
+      body,
+      bytes,
+      err,
+      receivedAtMs,
+      expectedBytes,
+      plainCreates,
+      counted: null,
+    };
     this.#requests.push(request);
     this.#connection.frames.expectedBytes += expectedBytes;
     if (written !== undefined) {

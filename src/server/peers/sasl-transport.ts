@@ -5,7 +5,7 @@
  */
 import type { Socket } from "node:net";
 import { SaslError } from "../../auth/index.ts";
-import { messageOf, isWildcard, type Clock } from "../../base/index.ts";
+import { isWildcard, messageOf, toError, type Clock } from "../../base/index.ts";
 import type { QuorumSaslSettings, ServerConfig } from "../../config/index.ts";
 import type { AuditedMember } from "../audit/index.ts";
 import { openPeerMechanism, type PeerMechanism } from "../auth/index.ts";
@@ -116,6 +116,7 @@ export class SaslTransport implements PeerTransport {
       try {
         await presentLogin(channel, this.#mechanism, host);
       } catch (error) {
+        socket.destroy(toError(error));
         this.#fail(socket, "Cannot log in to a server", remote, error);
         return;
       } finally {

@@ -36,7 +36,7 @@ import type { AppliedTxn } from "../replica/replicated-tree.ts";
 import { closingCost } from "../sessions/closing-cost.ts";
 import type { LeaderSessions } from "../sessions/leader-sessions.ts";
 import type { SessionService } from "../sessions/session-service.ts";
-import { Traffic } from "../traffic/index.ts";
+import { Traffic, type Counted } from "../traffic/index.ts";
 import { attachParts, type AttachedParts } from "./attached-parts.ts";
 import { createReads } from "./create-reads.ts";
 import { createSessions } from "./create-sessions.ts";
@@ -192,10 +192,10 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     this.sessions.connect(connection, request);
   }
 
-  submit(connection: ClientConnection, request: ClientRequest): void {
+  submit(connection: ClientConnection, request: ClientRequest): Counted | null {
     if (connection.isMovedAway) {
       connection.destroy();
-      return;
+      return null;
     }
     this.#options.audit?.submitted(connection, request);
     const { localSessionsUpgradingEnabled, multiCreate2 } = this.#options.config;
@@ -209,8 +209,8 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     const { sessionId, authInfo } = connection;
     const { xid: cxid, type, hasCreate2 } = request;
     const body = hasCreate2 && multiCreate2 !== true ? withoutCreate2(request.body) : request.body;
-    this.traffic.write(connection, type, body);
     this.#router().route({ sessionId, cxid, type, body, authInfo });
+    return this.traffic.write(connection, type, body);
   }
 
   endLocal(connection: ClientConnection): void {
@@ -271,7 +271,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     this.metrics.namespaces.applied(txn);
     if (isOwn) this.#router().appliedOwn(txn);
     if (txn.type === OpCode.createSession) this.sessions.created(txn.clientId);
-    else if (reply !== undefined) asker?.applied(txn, reply);
+    else if (reply !== undefined) asker?.applied(txn, reply, err);
     if (txn.type !== OpCode.closeSession) return;
     // A session that is ended on request may have answers from the same turn.
     if (asker?.isOpen === true && asker.isDirty) this.closer.closeNow(asker);
@@ -292,7 +292,9 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     if (event.kind === "role") this.#changeRole(event);
     else if (event.kind === "learner-lost") {
       this.#options.logger.info("Learner is gone", { learner: event.sid });
-      this.#options.events.addLoss(event);
+      // Archivers come and go.
+      if (this.#replica().peer.membership.config?.servers.has(event.sid) === true)
+        this.#options.events.addLoss(event);
     }
   }
 

@@ -150,6 +150,7 @@ export class SessionService {
     const atLeastMs = Math.max(request.timeoutMs, minSessionTimeoutMs);
     const timeoutMs = Math.min(atLeastMs, maxSessionTimeoutMs);
     connection.timeoutMs = timeoutMs;
+    connection.askedTimeoutMs = request.timeoutMs;
     if (request.sessionId !== 0n) {
       this.#reopen(connection, request);
       return;

@@ -9,6 +9,9 @@ export interface Trust {
   readonly lists: readonly RevocationList[];
 }
 
+const CLIENT_AUTH = "1.3.6.1.5.5.7.3.2";
+/** The identifier 2.5.29.30, as DER. */
+const NAME_CONSTRAINTS = Buffer.from("0603551d1e", "hex");
 const UNKNOWN_CHAIN = "its chain cannot be compared with the revocation lists";
 
 /**
@@ -71,6 +74,31 @@ export function chainProblem(
     link = issuer;
   }
   return "the trust store for clients lacks its issuer";
+}
+
+/** True if two authorities have one name. Without key identifiers, OpenSSL tries only the first. */
+export function hasNamesakes(trusted: readonly X509Certificate[]): boolean {
+  return new Set(trusted.map(({ subject }) => subject)).size < trusted.length;
+}
+
+/**
+ * True if one of several authorities with one name has issued a client's certificate directly.
+ * OpenSSL reports only its last error, so this repeats the checks that it may have hidden. An
+ * authority with constraints on names is left to OpenSSL.
+ */
+export function isOfNamesake(
+  own: X509Certificate,
+  trusted: readonly X509Certificate[],
+  nowMs: number,
+): boolean {
+  const namesakes = trusted.filter(({ subject }) => subject === own.issuer);
+  const issuer = namesakes.find((one) => one.ca && isValidAt(one, nowMs) && isIssuedBy(own, one));
+  if (namesakes.length < 2 || issuer === undefined || issuer.raw.includes(NAME_CONSTRAINTS))
+    return false;
+  // Despite its type, `keyUsage` is undefined without the extension.
+  const isForClients = ({ keyUsage = [CLIENT_AUTH] }: Partial<X509Certificate>): boolean =>
+    keyUsage.includes(CLIENT_AUTH);
+  return isValidAt(own, nowMs) && isForClients(own) && isForClients(issuer);
 }
 
 /** Whether `other` accepts all that `one` does. */

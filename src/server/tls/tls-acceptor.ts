@@ -14,7 +14,7 @@ import type { TlsSettings } from "../../config/index.ts";
 import type { LoginRefusal } from "../audit/index.ts";
 import type { RateLimitedLog } from "../limits/index.ts";
 import { peerAddress } from "../net/socket-address.ts";
-import { revocationProblem, type Trust } from "./check-chain.ts";
+import { hasNamesakes, isOfNamesake, revocationProblem, type Trust } from "./check-chain.ts";
 import type { TlsUse } from "./credentials.ts";
 import type { Accepting } from "./handshakes.ts";
 import { KeyUsage, keyUsageOf } from "./signed-fields.ts";
@@ -78,7 +78,7 @@ export class TlsAcceptor {
       requestCert: clientAuth !== "none",
       // Under `want`, clients without a certificate are accepted; `problemOf` checks the
       // certificates.
-      rejectUnauthorized: clientAuth === "need",
+      rejectUnauthorized: clientAuth === "need" && !hasNamesakes(plan.trusted),
       handshakeTimeout: handshakeTimeoutMs,
       ...(contextFor && { SNICallback: (host, done) => done(null, contextFor(host)) }),
     };
@@ -113,12 +113,13 @@ export class TlsAcceptor {
     socket.on("error", () => undefined);
     const certificate = socket.getPeerX509Certificate();
     if (certificate === undefined) {
-      this.#handlers.secured(socket, null);
+      if (credentials.settings.clientAuth !== "need") this.#handlers.secured(socket, null);
+      else this.#refuse(socket, credentials, "peer did not return a certificate");
       return;
     }
     try {
       const problem =
-        (await problemOf(socket, certificate, credentials.settings)) ??
+        (await problemOf(socket, certificate, credentials.settings, trust)) ??
         revocationProblem(this.#sent.get(socket) ?? null, trust, Date.now());
       if (problem === null) this.#handlers.secured(socket, certificate);
       else this.#refuse(socket, credentials, problem);
@@ -154,8 +155,12 @@ async function problemOf(
   socket: TLSSocket,
   certificate: X509Certificate,
   { clientHostCheck }: TlsSettings,
+  { trusted }: Trust,
 ): Promise<string | null> {
-  if (!socket.authorized) return String(socket.authorizationError);
+  const error = socket.authorized ? null : String(socket.authorizationError);
+  const isMistaken =
+    error === "CERT_SIGNATURE_FAILURE" && isOfNamesake(certificate, trusted, Date.now());
+  if (error !== null && !isMistaken) return error;
   // OpenSSL also takes a key that may only agree on keys. Java does not.
   if ((keyUsageOf(certificate) & KeyUsage.signs) === 0) return "its key usage forbids signatures";
   const address = peerAddress(socket);

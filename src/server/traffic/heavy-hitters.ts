@@ -11,6 +11,8 @@ export interface Counts {
   /** Watch events. */
   events: number;
   bytes: number;
+  /** The reads and writes that have failed, by their codes. */
+  readonly errors: Map<number, number>;
 }
 
 export type Kind = "reads" | "writes" | "events";
@@ -28,12 +30,12 @@ const KEYS_MAX = 512;
 const BYTES_PER_REQUEST = 4096;
 
 export class HeavyHitters<Key> {
-  readonly #coarser: (key: Key) => Key | null;
+  readonly #coarser: (key: Key, label: string) => Key | null;
   readonly #hitters = new Map<Key, Hitter<Key>>();
   #head = 0;
 
   /** @param coarser returns the key that takes over the counts; it must reach null in the end. */
-  constructor(coarser: (key: Key) => Key | null = () => null) {
+  constructor(coarser: (key: Key, label: string) => Key | null = () => null) {
     this.#coarser = coarser;
   }
 
@@ -43,6 +45,13 @@ export class HeavyHitters<Key> {
     if (known !== undefined) return known;
     if (this.#hitters.size >= KEYS_MAX) this.#shrink(KEYS_MAX / 2, rankOf);
     return this.#insert(key, label);
+  }
+
+  /** Gives the counts of these keys to coarser ones. */
+  fold(choose: (all: Hitter<Key>[]) => Hitter<Key>[]): void {
+    const chosen = choose([...this.#hitters.values()]);
+    for (const { key } of chosen) this.#hitters.delete(key);
+    for (const hitter of chosen) this.#fold(hitter);
   }
 
   /** Reduces the table to `count` keys, and returns them, the heaviest first. */
@@ -56,23 +65,23 @@ export class HeavyHitters<Key> {
       // Coarser keys need room too.
       const light = this.#sorted(weigh).slice(Math.ceil(size * 0.9));
       this.#head = Math.max(this.#head, rankOf(light[0]!));
-      for (const { key } of light) this.#hitters.delete(key);
-      for (const hitter of light) this.#fold(hitter);
+      this.fold(() => light);
     }
   }
 
-  #fold({ key, reads, writes, events, bytes }: Hitter<Key>): void {
-    const coarser = this.#coarser(key);
+  #fold({ key, label, reads, writes, events, bytes, errors }: Hitter<Key>): void {
+    const coarser = this.#coarser(key, label);
     if (coarser === null) return;
     const sum = this.#hitters.get(coarser) ?? this.#insert(coarser, "");
     sum.reads += reads;
     sum.writes += writes;
     sum.events += events;
     sum.bytes += bytes;
+    for (const [err, count] of errors) addErrors(sum, err, count);
   }
 
   #insert(key: Key, label: string): Hitter<Key> {
-    const hitter = { key, label, head: this.#head, reads: 0, writes: 0, events: 0, bytes: 0 };
+    const hitter = { key, label, head: this.#head, ...noCounts() };
     this.#hitters.set(key, hitter);
     return hitter;
   }
@@ -80,6 +89,14 @@ export class HeavyHitters<Key> {
   #sorted(weigh: (hitter: Hitter<Key>) => number): Hitter<Key>[] {
     return [...this.#hitters.values()].sort((left, right) => weigh(right) - weigh(left));
   }
+}
+
+export function noCounts(): Counts {
+  return { reads: 0, writes: 0, events: 0, bytes: 0, errors: new Map() };
+}
+
+export function addErrors({ errors }: Counts, err: number, count: number): void {
+  errors.set(err, (errors.get(err) ?? 0) + count);
 }
 
 function loadOf({ reads, writes, events, bytes }: Counts): number {

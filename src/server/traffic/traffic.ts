@@ -4,8 +4,15 @@
  * few writes or large replies stay exact beside a flood of small reads.
  */
 import { seededRandom, type Clock } from "../../base/index.ts";
-import { JuteReader } from "../../wire/index.ts";
-import { HeavyHitters, type Counts, type Hitter, type Kind } from "./heavy-hitters.ts";
+import { ErrorCode, JuteReader, OpCode } from "../../wire/index.ts";
+import {
+  HeavyHitters,
+  addErrors,
+  noCounts,
+  type Counts,
+  type Hitter,
+  type Kind,
+} from "./heavy-hitters.ts";
 import { Sampler } from "./sampler.ts";
 import { coarserPath, cutPath, pathOfRequest } from "./traffic-paths.ts";
 
@@ -23,8 +30,8 @@ export interface TrafficReport {
   readonly isExact: boolean;
   readonly total: Counts;
   readonly paths: readonly Hitter<string>[];
-  /** The label is the client's address. */
-  readonly sessions: readonly Hitter<bigint>[];
+  /** The label is the client's address. An address as the key stands for its short sessions. */
+  readonly sessions: readonly Hitter<bigint | string>[];
 }
 
 /** Counting ends this long after the last report. */
@@ -42,11 +49,20 @@ interface Sample {
   readonly bytes: number;
 }
 
+/** A request that was counted, and whose outcome may follow. */
+export interface Counted {
+  readonly source: TrafficSource;
+  readonly path: string | null;
+  readonly weight: number;
+}
+
 /** The counts since the last report. */
 class Period {
-  readonly total: Counts = { reads: 0, writes: 0, events: 0, bytes: 0 };
+  readonly total = noCounts();
   readonly paths = new HeavyHitters(coarserPath);
-  readonly sessions = new HeavyHitters<bigint>();
+  readonly sessions = new HeavyHitters<bigint | string>((key, address) =>
+    typeof key === "bigint" ? address : null,
+  );
   readonly startMs: number;
   isExact = true;
 
@@ -54,10 +70,22 @@ class Period {
     this.startMs = startMs;
   }
 
-  report(nowMs: number): TrafficReport {
+  /** Returns the counts that a request belongs to. */
+  rowsOf({ source, path }: Counted): Counts[] {
+    const rows = [this.total, this.sessions.of(source.sessionId, source.remoteAddress)];
+    return path === null ? rows : [...rows, this.paths.of(path)];
+  }
+
+  report(nowMs: number, isConnected: (session: bigint) => boolean): TrafficReport {
+    this.sessions.fold((all) => {
+      const ended = all.filter(({ key }) => typeof key === "bigint" && !isConnected(key));
+      return [...Map.groupBy(ended, ({ label }) => label).values()]
+        .filter(({ length }) => length > 1)
+        .flat();
+    });
     const [paths, sessions] = [this.paths.top(REPORTED_MAX), this.sessions.top(REPORTED_MAX)];
     const { isExact, total } = this;
-    return { durationMs: nowMs - this.startMs, isExact, total: { ...total }, paths, sessions };
+    return { durationMs: nowMs - this.startMs, isExact, total, paths, sessions };
   }
 }
 
@@ -85,17 +113,35 @@ export class Traffic {
   }
 
   /** @param body is at the start of the request's body, and is moved. */
-  countRead(source: TrafficSource, type: number, body: JuteReader, replyBytes: number): void {
-    const bytes = HEADER_BYTES + body.remaining + replyBytes;
+  countRead(
+    source: TrafficSource,
+    type: number,
+    body: JuteReader,
+    reply: { readonly bytes: number; readonly err: number },
+  ): void {
+    const bytes = HEADER_BYTES + body.remaining + reply.bytes;
     const path = pathOfRequest(type, body);
-    this.#count(this.#readsOf(replyBytes), source, { kind: "reads", path, bytes });
+    const counted = this.#count(this.#readsOf(reply.bytes), source, { kind: "reads", path, bytes });
+    // That is an answer to the question.
+    if (type !== OpCode.exists || reply.err !== ErrorCode.noNode) this.ended(counted, reply.err);
   }
 
-  /** Notes a write, by the body of its request. */
-  write(source: TrafficSource, type: number, body: Buffer): void {
-    if (!this.#writes.isPicked()) return;
+  /** Notes a write, by the body of its request. The result is for `ended`. */
+  write(source: TrafficSource, type: number, body: Buffer): Counted | null {
+    if (!this.#writes.isPicked()) return null;
     const path = pathOfRequest(type, new JuteReader(body));
-    this.#count(this.#writes, source, { kind: "writes", path, bytes: HEADER_BYTES + body.length });
+    return this.#count(this.#writes, source, {
+      kind: "writes",
+      path,
+      bytes: HEADER_BYTES + body.length,
+    });
+  }
+
+  /** Notes the outcome of a request. */
+  ended(counted: Counted | null, err: number): void {
+    if (counted === null || err === ErrorCode.ok) return;
+    for (const counts of this.#period?.rowsOf(counted) ?? [])
+      addErrors(counts, err, counted.weight);
   }
 
   /** Notes a watch event. */
@@ -104,25 +150,25 @@ export class Traffic {
   }
 
   /** Returns the traffic since the last report, and keeps counting for a while. */
-  report(): TrafficReport {
+  report(isConnected: (session: bigint) => boolean = () => true): TrafficReport {
     const nowMs = this.#clock.monotonicMs();
     const period = this.#periodAt(nowMs) ?? new Period(nowMs);
     if (this.#report !== null && nowMs - period.startMs < PERIOD_MS_MIN) return this.#report;
-    this.#report = period.report(nowMs);
+    this.#report = period.report(nowMs, isConnected);
     this.#period = new Period(nowMs);
     for (const sampler of this.#samplers()) sampler.adapt(nowMs);
     return this.#report;
   }
 
-  #count(sampler: Sampler, source: TrafficSource, sample: Sample): void {
+  #count(sampler: Sampler, source: TrafficSource, sample: Sample): Counted | null {
     const nowMs = this.#clock.monotonicMs();
     const period = this.#periodAt(nowMs);
-    if (period === null) return;
+    if (period === null) return null;
     const weight = sampler.take(nowMs);
     if (weight > 1) period.isExact = false;
-    add(period.total, sample, weight);
-    add(period.sessions.of(source.sessionId, source.remoteAddress), sample, weight);
-    if (sample.path !== null) add(period.paths.of(cutPath(sample.path)), sample, weight);
+    const counted = { source, path: sample.path === null ? null : cutPath(sample.path), weight };
+    for (const counts of period.rowsOf(counted)) add(counts, sample, weight);
+    return counted;
   }
 
   /** Returns the current period. If nobody has asked for long, it ends the counting instead. */

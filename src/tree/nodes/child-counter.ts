@@ -30,6 +30,10 @@ export function counterOf({ cversion, numChildren }: Stat): number {
   return (cversion + numChildren) >>> 1;
 }
 
+export function hasRunOut(counter: number): boolean {
+  return counter === CHILD_COUNTER_MAX || counter < 0;
+}
+
 export function isBusyCounter(counter: number): boolean {
   return counter >= BUSY_FROM || counter < 0;
 }

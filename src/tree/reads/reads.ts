@@ -19,6 +19,7 @@ import { OPEN_ACL_INDEX } from "../access/acl-table.ts";
 import { isAllowed } from "../access/acl.ts";
 import type { DataTree } from "../data-tree.ts";
 import type { NamespaceLoad } from "../namespace-load.ts";
+import { hasRunOut } from "../nodes/child-counter.ts";
 import type { NodeTable } from "../nodes/node-table.ts";
 import { PathKey } from "../nodes/path-key.ts";
 import { writeNodeStat, type ZNode } from "../nodes/znode.ts";
@@ -163,7 +164,9 @@ export class ReadService {
     for (const path of watches.childWatches) {
       const node = this.#tree.getNode(path);
       if (node === undefined) tell(EventType.nodeDeleted, path);
-      else if (node.pzxid > relativeZxid) tell(EventType.nodeChildrenChanged, path, node);
+      // A creation does not advance `pzxid` once the counter has run out.
+      else if (node.pzxid > relativeZxid || hasRunOut(node.cversion))
+        tell(EventType.nodeChildrenChanged, path, node);
       else this.#watches.addChild(path, watcher);
     }
     // Persistent watches do not fire for missed changes: their owners know that they were away.

@@ -280,7 +280,7 @@ const fine: Record<string, readonly Facts[]> = {
     listed(["a", "a", "b", "b", "c", "c"], "group.1=1:2", "group.2=3:4", "group.3=5:6"),
     placed("zone", "a", "b", "c"),
   ],
-  "disk-fills": [folder({ space: { totalBytes: 1e12, freeBytes: 5e10 } })],
+  "disk-fills": [folder({ space: { totalBytes: 1e12, freeBytes: 15e10 } })],
   "data-in-tmp": [folder({ path: "/tmpdata/zk" }), mounted("xfs")],
   "disk-slow": [syncs(100, 5, 900, 20), syncs(50, 5, 90, 90)],
   "unsafe-settings": [

@@ -24,7 +24,10 @@ function setUp() {
       time.ms = startMs + (1000 * (index + 1)) / count;
       if (!traffic.picksRead(100)) continue;
       picked += 1;
-      traffic.countRead(client, OpCode.getData, new JuteReader(bodyOf(pathOf(index))), 100);
+      traffic.countRead(client, OpCode.getData, new JuteReader(bodyOf(pathOf(index))), {
+        bytes: 100,
+        err: 0,
+      });
     }
     return picked;
   };

@@ -1,7 +1,7 @@
 /** The page Load: the paths and the clients that make the load, as `top` shows them. */
 import type { ComponentChildren, JSX } from "preact";
 import { useState } from "preact/hooks";
-import { formatBytes, formatCount, orDash } from "../../../base/index.ts";
+import { formatBytes, formatCount, formatErrors, orDash } from "../../../base/index.ts";
 import type { LoadView, RatesView } from "../../api/diagnosis.ts";
 import { hrefOf } from "../kit/address.ts";
 import { Choice } from "../kit/choice.tsx";
@@ -37,6 +37,7 @@ export function LoadPage(): JSX.Element {
               ...RATES.map(([name, key, format]) => {
                 return [name, orNull(known ? total[key] : null, format)] as const;
               }),
+              ["Errors/s", known && total.errors !== null ? formatErrors(total) : null],
             ]}
           />
           <span class="end">
@@ -62,7 +63,7 @@ function namePath({ path, treePath }: LoadView["paths"][number]): JSX.Element {
 }
 
 function nameClient({ address, session, server }: LoadView["clients"][number]): JSX.Element {
-  const href = hrefOf("clients", "/", { filter: session });
+  const href = hrefOf("clients", "/", { filter: session === "short" ? address : session });
   return (
     <>
       <Plain text={address} /> <a href={href}>{session}</a>{" "}
@@ -92,6 +93,7 @@ function RateTable<Row extends RatesView>(props: {
               {RATES.map(([rate]) => (
                 <th class="number">{rate}</th>
               ))}
+              <th class="number">Errors/s</th>
             </tr>
           </thead>
           <tbody>
@@ -103,6 +105,7 @@ function RateTable<Row extends RatesView>(props: {
                 {RATES.map(([, key, format]) => (
                   <td class="number">{orDash(row[key], format)}</td>
                 ))}
+                <td class="number">{formatErrors(row)}</td>
               </tr>
             ))}
           </tbody>

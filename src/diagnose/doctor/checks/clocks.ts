@@ -1,9 +1,9 @@
 /** Finds wall clocks that differ between the servers, or that jump. */
 import { formatDuration } from "../../../base/index.ts";
+import { LIMITS } from "../../../health/index.ts";
 import { eachServer, gap, given, warning, type Check, type Outcome } from "../check.ts";
 import { UnavailableFact, type ClockOffset, type ServerFacts } from "../facts.ts";
 
-const APART_MS_MAX = 1000;
 const FIX = "Run chrony or another NTP client, with the same time source on all machines";
 const TOO_SLOW = new UnavailableFact(
   "the answer took too long to compare clocks",
@@ -21,7 +21,7 @@ export const clocks: Check = {
       ...given(server, server.clockJumpMs, (jumpMs) => {
         const jump = `${jumpMs < 0 ? "back" : "forward"} by ${formatDuration(Math.abs(jumpMs))}`;
         const problem = `The clock has jumped ${jump} in the last hour`;
-        return Math.abs(jumpMs) > APART_MS_MAX ? [warning(server, problem, FIX)] : [];
+        return Math.abs(jumpMs) > LIMITS.clockMs ? [warning(server, problem, FIX)] : [];
       }),
     ]),
 };
@@ -33,11 +33,11 @@ function compare(server: ServerFacts, own: ClockOffset, all: readonly ServerFact
     .sort((left, right) => left.minMs + left.maxMs - right.minMs - right.maxMs);
   const [middle, earliest] = [known[Math.floor((known.length - 1) / 2)]!, known[0]!];
   const isApart = (one: ClockOffset, other: ClockOffset): boolean =>
-    Math.abs(distance(one, other)) > APART_MS_MAX;
+    Math.abs(distance(one, other)) > LIMITS.clockMs;
   // Two clocks may be apart though both are close to the middle.
   const other = known.some((one) => isApart(one, middle)) ? middle : earliest;
   if (!isApart(own, other)) {
-    return own.maxMs - own.minMs > APART_MS_MAX ? [gap(server, TOO_SLOW)] : [];
+    return own.maxMs - own.minMs > LIMITS.clockMs ? [gap(server, TOO_SLOW)] : [];
   }
   const aheadMs = distance(own, other);
   const by = `${formatDuration(Math.abs(aheadMs))} ${aheadMs > 0 ? "ahead of" : "behind"}`;

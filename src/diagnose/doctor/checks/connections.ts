@@ -1,10 +1,9 @@
 /** Finds limits on connections and on open files that are nearly used up. */
+import { LIMITS } from "../../../health/index.ts";
 import { asAlert, eachServer, error, given, optional, warning } from "../check.ts";
 import type { Check, Outcome } from "../check.ts";
 import type { Connections, ServerFacts } from "../facts.ts";
 import { propertiesOf, textOf } from "../settings.ts";
-
-const WARNING_SHARE = 0.8;
 
 export const connections: Check = {
   name: "connections",
@@ -15,7 +14,10 @@ export const connections: Check = {
       ...given(server, server.openFiles, ({ open, max }) => {
         const fix = "Raise the limit (ulimit -n, or LimitNOFILE of systemd), and restart";
         const problem = `${open} of ${max} allowed files are open`;
-        return asAlert("EnsembleFilesRunOut", evaluateUse(server, [open, max], problem, fix));
+        return asAlert(
+          "EnsembleFilesRunOut",
+          evaluateUse(server, [open, max, LIMITS.filesShare], problem, fix),
+        );
       }),
     ]),
 };
@@ -37,11 +39,11 @@ function evaluateConnections(server: ServerFacts, counts: Connections): Outcome[
 
 function evaluateUse(
   server: ServerFacts,
-  [used, max]: readonly [used: number, max: number],
+  [used, max, share = LIMITS.earlyShare]: readonly [used: number, max: number, share?: number],
   problem: string,
   fix: string,
 ): Outcome[] {
-  if (max <= 0 || used < max * WARNING_SHARE) return [];
+  if (max <= 0 || used < max * share) return [];
   if (used < max) return [warning(server, problem, fix)];
   return [error(server, `${problem}: new connections are refused`, fix)];
 }

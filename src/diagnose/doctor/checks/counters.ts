@@ -1,10 +1,8 @@
 /** Finds nodes whose counter of children is on the way to its end. */
 import { formatCount } from "../../../base/index.ts";
+import { LIMITS } from "../../../health/index.ts";
 import { CHILD_COUNTER_MAX, type BusyParent } from "../../../tree/index.ts";
 import { asAlert, error, gap, given, warning, type Check, type Outcome } from "../check.ts";
-
-const WARNING_SHARE = 0.5;
-const ERROR_SHARE = 0.95;
 
 export const counters: Check = {
   name: "counters",
@@ -22,7 +20,7 @@ export const counters: Check = {
 
 function evaluateParent({ path, counter }: BusyParent): Outcome[] {
   const share = counter / CHILD_COUNTER_MAX;
-  if (share < WARNING_SHARE) return [];
+  if (share < LIMITS.childCounter.earlyShare) return [];
   const left = CHILD_COUNTER_MAX - counter;
   const problem =
     left === 0
@@ -35,6 +33,6 @@ function evaluateParent({ path, counter }: BusyParent): Outcome[] {
       : "Stop its clients, empty it, and delete and create it again; " +
         "'ensemble runbook EnsembleCounterRunsOut' has the steps";
   return asAlert("EnsembleCounterRunsOut", [
-    (share < ERROR_SHARE ? warning : error)([], problem, fix),
+    (share < LIMITS.childCounter.graveShare ? warning : error)([], problem, fix),
   ]);
 }

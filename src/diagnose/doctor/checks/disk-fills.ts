@@ -1,16 +1,13 @@
 /** Finds disks that are full or will be: purging is off, the tree grows, or no snapshot fits. */
 import type { FolderReport } from "../../../admin/index.ts";
 import { formatBytes, formatDuration } from "../../../base/index.ts";
+import { LIMITS } from "../../../health/index.ts";
 import { asAlert, error, gap, given, optional, subjectsOf, warning } from "../check.ts";
 import type { Check, Outcome } from "../check.ts";
 import { UnavailableFact, type Settings, type Subject } from "../facts.ts";
 import { textOf } from "../settings.ts";
 
 const DAY_MS = 86_400_000;
-const NOTICE_DAYS = 30;
-/** A disk is nearly full below both of these. */
-const FREE_SHARE_MIN = 0.1;
-const FREE_BYTES_MIN = 5e9;
 const MORE_SPACE = "Make the volume larger, or remove other files from it";
 
 export const diskFills: Check = {
@@ -57,14 +54,18 @@ function evaluateSpace(subject: Subject, folder: FolderReport): Outcome[] {
     const need = `the next snapshot and log need ${formatBytes(neededBytes)}`;
     return [error(subject, `The disk at ${free}, but ${need}`, MORE_SPACE)];
   }
-  if (space.freeBytes < Math.min(FREE_BYTES_MIN, space.totalBytes * FREE_SHARE_MIN)) {
+  if (space.freeBytes < space.totalBytes * LIMITS.diskFree.share) {
     const problem = `The disk at ${free}, of ${formatBytes(space.totalBytes)}`;
     return [warning(subject, problem, MORE_SPACE)];
   }
   if (settings === undefined || !purges(settings)) return [];
   // One more snapshot is written before the oldest one is removed.
   const copies = Math.max(3, Number(textOf(settings, "autopurge.snapRetainCount"))) + 1;
-  const full = forecast(folder, (history.snapshotGrowthBytesPerDay ?? 0) * copies, NOTICE_DAYS);
+  const full = forecast(
+    folder,
+    (history.snapshotGrowthBytesPerDay ?? 0) * copies,
+    LIMITS.diskFree.earlyDays,
+  );
   const fix = "Remove the nodes that pile up, or make the volume larger";
   return full === null ? [] : [warning(subject, `The snapshots grow: ${full}`, fix)];
 }

@@ -1,13 +1,11 @@
 /** Finds disks whose syncs are slow. Every write waits for the syncs of a majority. */
 import { formatDuration } from "../../../base/index.ts";
+import { LIMITS } from "../../../health/index.ts";
 import { asAlert, error, gap, given, optional, subjectsOf, warning } from "../check.ts";
 import type { Check, Outcome } from "../check.ts";
 import { UnavailableFact, type Subject, type Syncs } from "../facts.ts";
 
-const WARNING_MS = 20;
-const ERROR_MS = 500;
-/** ZooKeeper's default of `fsync.warningthresholdms`. */
-const STALL_MS = 1000;
+const { earlyMs, graveMs, stallMs } = LIMITS.sync;
 /** The syncs that a mean needs, and those that a 99th percentile needs. */
 const MEAN_COUNT_MIN = 5;
 const P99_COUNT_MIN = 100;
@@ -21,7 +19,7 @@ const TOO_FEW = new UnavailableFact(
 
 export const diskSlow: Check = {
   name: "disk-slow",
-  good: `syncs of the log take at most ${WARNING_MS} ms`,
+  good: `syncs of the log take at most ${earlyMs} ms`,
   run: (facts) => {
     const all = subjectsOf(facts);
     const outcomes = all.flatMap((one) =>
@@ -33,11 +31,11 @@ export const diskSlow: Check = {
 
 function evaluate(subject: Subject, syncs: Syncs, all: readonly Subject[]): Outcome[] {
   const { what, ms } = typicalOf(syncs);
-  const isStalled = syncs.maxMs > STALL_MS && (syncs.p99Ms === null || syncs.count < P99_COUNT_MIN);
-  const isUnclear = syncs.count < P99_COUNT_MIN && ms > WARNING_MS && ms < CLEAR_MS;
+  const isStalled = syncs.maxMs > stallMs && (syncs.p99Ms === null || syncs.count < P99_COUNT_MIN);
+  const isUnclear = syncs.count < P99_COUNT_MIN && ms > earlyMs && ms < CLEAR_MS;
   if ((syncs.count < MEAN_COUNT_MIN || isUnclear) && !isStalled) return [gap(subject, TOO_FEW)];
   const fix = `Put dataLogDir on an SSD that nothing else writes to${describeSharing(subject)}`;
-  if (ms <= WARNING_MS) {
+  if (ms <= earlyMs) {
     const problem = `The slowest sync of the log took ${formatDuration(syncs.maxMs)}`;
     return isStalled ? [warning(subject, problem, fix)] : [];
   }
@@ -46,8 +44,9 @@ function evaluate(subject: Subject, syncs: Syncs, all: readonly Subject[]): Outc
     ...others.filter(({ count }) => count >= MEAN_COUNT_MIN).map((each) => typicalOf(each).ms),
   );
   const beside = bestMs * 2 < ms ? ` (${formatDuration(bestMs)} on the fastest server)` : "";
-  const report = ms > ERROR_MS ? error : warning;
-  return [report(subject, `${what} takes ${formatDuration(ms)}${beside}`, fix)];
+  const report = ms > graveMs ? error : warning;
+  const early = ms > LIMITS.syncMs ? "" : `. The alert begins at ${LIMITS.syncMs} ms`;
+  return [report(subject, `${what} takes ${formatDuration(ms)}${beside}${early}`, fix)];
 }
 
 function typicalOf({ count, meanMs, p99Ms }: Syncs): { what: string; ms: number } {

@@ -16,7 +16,6 @@ import { UnavailableFact, type FileFacts, type ServerFacts, type Subject } from 
 
 /** Less swap than this holds only pages that nobody needs. */
 const SWAP_BYTES_MAX = 16e6;
-const PAUSE_MS_MAX = 1000;
 const NO_SWAP_FIGURE = new UnavailableFact(
   "only Linux reports its swap",
   "check by hand that it is off",
@@ -54,7 +53,7 @@ function evaluateServer(server: ServerFacts): Outcome[] {
     ...given(server, server.pauseMs, (pauseMs) => {
       const problem = `The process stood still for ${formatDuration(pauseMs)}`;
       const fix = "Look for swap, a CPU limit, a heap that is too small, or a paused machine";
-      return pauseMs > PAUSE_MS_MAX ? [warning(server, problem, fix)] : [];
+      return pauseMs > LIMITS.pauseMs ? [warning(server, problem, fix)] : [];
     }),
   ];
   if (residentBytes === null || residentBytes <= limitBytes * LIMITS.memoryShare) return outcomes;

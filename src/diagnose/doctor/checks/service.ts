@@ -3,7 +3,14 @@
  * would not start. It always runs, and first.
  */
 import { capitalise } from "../../../base/index.ts";
-import { problemOfCause, rankOf, stepFor, type Problem } from "../../status/problems.ts";
+import {
+  followsFromLinks,
+  isLinkFault,
+  problemOfCause,
+  rankOf,
+  stepFor,
+  type Problem,
+} from "../../status/problems.ts";
 import type { Status } from "../../status/status-result.ts";
 import { UNADDRESSED } from "../absent-servers.ts";
 import { error, gap, optional, warning, type Check, type Outcome } from "../check.ts";
@@ -63,11 +70,18 @@ function evaluateServer(server: ServerFacts, status: Status | null): Outcome[] {
     const fix = fixFor(problemOfCause(state.code));
     return [error(server, `Does not answer: ${state.message}`, fix)];
   }
+  if (seen !== null && (isLinkFault(seen) || seen === "reloadFails")) {
+    const what = seen === "reloadFails" ? "Cannot reload its settings: " : "";
+    return [error(server, `${what}${member?.detail ?? ""}`, fixFor(seen))];
+  }
   // The most urgent cause explains the others.
   const [cause] = state.causes
     .map(({ code, message }) => ({ problem: problemOfCause(code), message }))
     .sort((left, right) => rankOf(left.problem) - rankOf(right.problem));
-  const fix = seen === "wrongId" ? FIND_COPIED_ID : fixFor(cause?.problem ?? "lookingForLeader");
+  const own = seen === "wrongId" ? FIND_COPIED_ID : fixFor(cause?.problem ?? "lookingForLeader");
+  const blamed = status?.members.find(({ problem }) => isLinkFault(problem));
+  const isEffect = blamed !== undefined && followsFromLinks(cause?.problem ?? "lookingForLeader");
+  const fix = isEffect ? `Mend the connections of ${blamed.name} first` : own;
   if (state.mode === null || state.mode === "read-only") {
     const what = state.mode === null ? "does not serve" : "serves only reads";
     const why = cause?.message ?? "it has no leader, or still reads its disk";

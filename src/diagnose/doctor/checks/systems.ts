@@ -43,7 +43,7 @@ function tenantsOf(found: readonly FoundSystem[]): Tenant[] {
 }
 
 /**
- * Servers keep only the timeout that they have granted. One below their limit is what the client
+ * ZooKeeper keeps only the timeout that it has granted. One below its limit is what the client
  * asked for. Of one at the limit, and without any session, the system's default is the best guess.
  */
 function evaluateSessions(tenant: Tenant, servers: readonly ServerFacts[]): Outcome[] {
@@ -65,10 +65,15 @@ function evaluateSessions(tenant: Tenant, servers: readonly ServerFacts[]): Outc
 /** Returns the different timeouts that the system's sessions have on a server. */
 function grantsOf({ sessions }: Tenant, server: ServerFacts) {
   const maxMs = optional(server.sessionTimeoutMaxMs);
-  const timeouts = optional(server.connections)?.timeoutsMs;
+  const { askedMs, timeoutsMs } = optional(server.connections) ?? {};
+  const timeouts = askedMs ?? timeoutsMs;
   if (maxMs === undefined || timeouts === undefined) return [];
   const granted = new Set(sessions.flatMap((session) => timeouts.get(session) ?? []));
-  return Array.from(granted, (ms) => ({ server, ms, isAtLimit: ms >= maxMs }));
+  return Array.from(granted, (ms) => ({
+    server,
+    ms,
+    isAtLimit: askedMs === undefined && ms >= maxMs,
+  }));
 }
 
 function reportCut(

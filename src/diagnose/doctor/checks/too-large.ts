@@ -1,12 +1,11 @@
 /** Finds limits on the size of messages that differ, and nodes that come close to them. */
 import { formatBytes, formatCount } from "../../../base/index.ts";
+import { LIMITS } from "../../../health/index.ts";
 import { DEFAULT_JUTE_MAX_BYTES } from "../../../wire/index.ts";
 import { error, gap, given, optional, subjectsOf, warning } from "../check.ts";
 import type { Check, Outcome } from "../check.ts";
 import type { Facts, LargeNode } from "../facts.ts";
 import { propertiesOf, textOf } from "../settings.ts";
-
-const WARNING_SHARE = 0.8;
 
 export const tooLarge: Check = {
   name: "too-large",
@@ -47,7 +46,7 @@ function compareLimits(limits: Limits): Outcome[] {
 
 function evaluateNode(node: LargeNode, limit: number, isLimitKnown: boolean): Outcome[] {
   const { path, kind, bytes, children } = node;
-  if (bytes <= limit * WARNING_SHARE) return [];
+  if (bytes <= limit * LIMITS.earlyShare) return [];
   const what =
     kind === "data"
       ? `The data of ${path}`

@@ -21,6 +21,8 @@ interface Client {
   readonly ip: string;
   readonly session: string;
   readonly timeoutMs: number;
+  /** What it has asked for, if that was more, and the server tells it. */
+  readonly askedMs: number | undefined;
   /** When the server accepted the connection, by its clock. */
   readonly sinceMs: number;
 }
@@ -65,7 +67,7 @@ function summaryOf(monitor: Monitor, name: string) {
 
 /** Returns the connections that have a session. */
 export function askClients(questions: Questions): Promise<Known<Client[]>> {
-  return questions.word(["cons", "connections"], clientsOfText, clientsOfAdmin);
+  return questions.word(["cons more", "connections"], clientsOfText, clientsOfAdmin);
 }
 
 /** Opens a session, and reads when the server has seen it begin. */
@@ -87,15 +89,23 @@ export function askClock(questions: Questions, { clock }: GatherOptions) {
 function clientsOfText(text: string): Client[] {
   const starts = text.matchAll(/\bsid=(0x[0-9a-f]+),(?:(?!\bsid=)[^\n])*?\best=(\d+)/gu);
   const since = new Map(Array.from(starts, ([, session, ms]) => [session, Number(ms)]));
+  const cut = text.matchAll(/^Asked: (0x[0-9a-f]+) (\d+)$/gmu);
+  const asked = new Map(Array.from(cut, ([, session, ms]) => [session, Number(ms)]));
   return parseCons(text).map(({ address, session: id, timeoutMs }) => {
     const session = formatHex(id);
-    return { ip: ipOf(address), session, timeoutMs, sinceMs: since.get(session) ?? Number.NaN };
+    return {
+      ip: ipOf(address),
+      session,
+      timeoutMs,
+      askedMs: asked.get(session),
+      sinceMs: since.get(session) ?? Number.NaN,
+    };
   });
 }
 
 function clientsOfAdmin(body: AdminAnswer<"connections">): Client[] {
-  return parseConnections(body).map(({ address, session, timeoutMs, sinceMs }) => {
-    return { ip: ipOf(address), session: formatHex(session), timeoutMs, sinceMs };
+  return parseConnections(body).map(({ address, session, timeoutMs, askedMs, sinceMs }) => {
+    return { ip: ipOf(address), session: formatHex(session), timeoutMs, askedMs, sinceMs };
   });
 }
 

@@ -70,7 +70,7 @@ async function askAll(
     properties: inside.properties,
     host: orElse(inside.host, local?.host),
     reachedAt: placement === undefined ? await resolveHost(address.host) : [],
-    ...(await askLimits(questions)),
+    ...(await askLimits(questions, report.openMs !== null)),
     syncs: syncs
       ? { ...syncs, p99Ms: syncs.p99Ms ?? inside.process?.syncP99Ms ?? null }
       : metrics.syncs,
@@ -116,6 +116,7 @@ async function askClockIf(
 
 async function askLimits(
   questions: Questions,
+  tellsAsked: boolean,
 ): Promise<Pick<ServerFacts, "folders" | "connections" | "sessionTimeoutMaxMs">> {
   const conf = await questions.word(
     ["conf", "configuration"],
@@ -136,7 +137,11 @@ async function askLimits(
   const byAddress = new Map<string, number>();
   for (const { ip } of optional(clients) ?? []) byAddress.set(ip, (byAddress.get(ip) ?? 0) + 1);
   const timeoutsMs = new Map(optional(clients)?.map((one) => [one.session, one.timeoutMs]));
-  const connections = perAddressMax === null ? NO_FIGURE : { byAddress, perAddressMax, timeoutsMs };
+  const askedMs = new Map(
+    optional(clients)?.map((one) => [one.session, one.askedMs ?? one.timeoutMs]),
+  );
+  const counts = { byAddress, timeoutsMs, ...(tellsAsked && { askedMs }) };
+  const connections = perAddressMax === null ? NO_FIGURE : { ...counts, perAddressMax };
   return {
     // Servers report the folder `version-2` inside.
     folders: folders.map(([key, folder]) => ({ key, path: path.posix.dirname(folder) })),

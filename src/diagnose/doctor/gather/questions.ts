@@ -32,11 +32,12 @@ export class Questions {
 
   /** Asks with a word, or else with an admin command. */
   async word<Fact, Name extends AdminName>(
-    [word, command]: readonly [string, Name],
+    [question, command]: readonly [string, Name],
     fromText: (text: string) => Fact,
     fromAdmin: (body: AdminAnswer<Name>) => Fact,
   ): Promise<Known<Fact>> {
-    const answer = await askWord(this.address, word, this.access);
+    const answer = await askWord(this.address, question, this.access);
+    const word = question.slice(0, 4);
     if (answer.ok) return fromText(answer.value);
     const body = answer.code === "notAllowed" ? await this.admin(command) : null;
     if (body !== null && !(body instanceof UnavailableFact)) return fromAdmin(body);

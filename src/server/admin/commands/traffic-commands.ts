@@ -4,14 +4,20 @@
  * shows no data and no identities.
  */
 import type { Summary } from "../../../base/index.ts";
-import { formatHex } from "../../../wire/index.ts";
+import { errorCodeName, formatHex } from "../../../wire/index.ts";
 import type { Counts } from "../../traffic/index.ts";
 import type { AdminCommand, CommandContext, CommandResult } from "./admin-command.ts";
 
 export const trafficCommands: readonly AdminCommand[] = [{ names: ["traffic"], run: traffic }];
 
 function traffic({ facts }: CommandContext): CommandResult<"traffic"> {
-  const { durationMs, isExact, total, paths, sessions } = facts.clients.traffic.report();
+  const report = facts.clients.traffic.report(
+    (id) => facts.clients.sessions.connectionOf(id) !== undefined,
+  );
+  const { durationMs, isExact, total, paths } = report;
+  const sessions = report.sessions.flatMap(({ key, ...row }) =>
+    typeof key === "bigint" ? { key, ...row } : [],
+  );
   const watches = new Map(sessions.map(({ key }) => [key, 0]));
   for (const { sessionId, meter } of facts.clients.connections) {
     if (watches.has(sessionId)) watches.set(sessionId, meter.watchCount);
@@ -25,7 +31,7 @@ function traffic({ facts }: CommandContext): CommandResult<"traffic"> {
       ...totalsOf("fsynctime", facts.parts?.storage.stats.syncMs),
       seconds: Math.round(durationMs) / 1000,
       exact: isExact,
-      total,
+      total: countsOf(total),
       paths: paths.map((path) => ({ path: path.key, ...countsOf(path) })),
       sessions: sessions.map((session) => ({
         session_id_hex: formatHex(session.key),
@@ -33,6 +39,9 @@ function traffic({ facts }: CommandContext): CommandResult<"traffic"> {
         watches: watches.get(session.key),
         ...countsOf(session),
       })),
+      short_sessions: report.sessions.flatMap(({ key, ...row }) =>
+        typeof key === "string" ? { address: key, ...countsOf(row) } : [],
+      ),
     },
   };
 }
@@ -42,6 +51,7 @@ function totalsOf(name: string, summary: Summary | undefined): Record<string, nu
   return { [`cnt_${name}`]: summary?.count ?? 0, [`sum_${name}`]: summary?.sum ?? 0 };
 }
 
-function countsOf({ reads, writes, events, bytes }: Counts): Counts {
-  return { reads, writes, events, bytes };
+function countsOf({ reads, writes, events, bytes, errors }: Counts) {
+  const named = Array.from(errors, ([err, count]) => [errorCodeName(err), count] as const);
+  return { reads, writes, events, bytes, errors: Object.fromEntries(named) };
 }

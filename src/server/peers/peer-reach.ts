@@ -1,0 +1,164 @@
+/**
+ * Remembers which ports of other servers this one fails to connect to. Only a leader's quorum port
+ * is in use, so it also tries those of the other voters from time to time. A closed port, a wrong
+ * certificate or a wrong password then shows before an election needs the connection.
+ */
+import type { LookupFunction, Socket } from "node:net";
+import {
+  describeStreak,
+  errnoOf,
+  extendStreak,
+  formatAddress,
+  isWorthLogging,
+  type Clock,
+  type Logger,
+  type Streak,
+} from "../../base/index.ts";
+import type { PeerFailure } from "../../admin/index.ts";
+import type { EnsembleView } from "../reconfig/index.ts";
+import { explainDialError, type DialOptions } from "../tls/index.ts";
+import type { PeerPortKind, PeerTransport } from "./peer-transport.ts";
+
+interface ReachOptions {
+  readonly sid: bigint;
+  readonly view: EnsembleView;
+  readonly lookup?: LookupFunction | undefined;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+type Failing = Streak & Pick<PeerFailure, "stage">;
+
+/** The time for one trial, and between two while they fail. Otherwise each fifth is made. */
+const TRIAL_MS = 2000;
+const TRIALS_PER_REST = 5;
+/** Failures that nobody has repeated for so long say nothing about the present. */
+const FRESH_MS = 5000;
+const KINDS = ["quorum", "election"] as const;
+
+export class PeerReach {
+  /** Dials as the given transport does, and notes how each attempt ends. */
+  readonly transport: PeerTransport;
+  readonly #options: ReachOptions;
+  /** By `host:port`. */
+  readonly #failing = new Map<string, Failing>();
+  /** These servers open their quorum port only to lead, or log each trial as an error. */
+  readonly #unfit = new Set<bigint>();
+  readonly #trials = new Set<Socket>();
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(inner: PeerTransport, options: ReachOptions) {
+    this.#options = options;
+    this.transport = {
+      ...(inner.afterGreeting && { afterGreeting: inner.afterGreeting }),
+      dial: (kind, to, connected) => this.#dial(inner, kind, to, connected),
+      guard: (kind, take) => inner.guard(kind, take),
+      confirm: (socket, sid) => inner.confirm(socket, sid),
+      admitted: (socket, sid, user) => inner.admitted?.(socket, sid, user),
+    };
+    options.view.onChange(() => {
+      const known = new Set(this.#ports().map(({ address }) => address));
+      for (const address of this.#failing.keys())
+        if (!known.has(address)) this.#failing.delete(address);
+    });
+  }
+
+  /** The ports at which the last two attempts or more have failed. */
+  get failures(): PeerFailure[] {
+    const nowMs = this.#options.clock.monotonicMs();
+    return this.#ports().flatMap(({ sid, kind, address }) => {
+      const failing = this.#failing.get(address);
+      if (failing === undefined || failing.count < 2 || nowMs - failing.lastMs > FRESH_MS)
+        return [];
+      return {
+        id: Number(sid),
+        kind,
+        address,
+        stage: failing.stage,
+        text: describeStreak(failing, nowMs),
+      };
+    });
+  }
+
+  /** @param isCurrent is false for the vote of ZooKeeper, or of Ensemble up to 0.2.0. */
+  heard(sid: bigint, isCurrent: boolean): void {
+    if (isCurrent) {
+      this.#unfit.delete(sid);
+      return;
+    }
+    const endpoint = this.#options.view.electionEndpoints.get(sid);
+    if (endpoint === undefined) return;
+    this.#unfit.add(sid);
+    // No trial would show that it has started.
+    this.#failing.delete(formatAddress(endpoint));
+  }
+
+  start(): void {
+    let round = 0;
+    this.#timer = setInterval(
+      () => this.#tryPorts(round++ % TRIALS_PER_REST === 0),
+      TRIAL_MS,
+    ).unref();
+  }
+
+  stop(): void {
+    clearInterval(this.#timer);
+    for (const socket of this.#trials) socket.destroy();
+  }
+
+  #ports() {
+    const { view, sid: own } = this.#options;
+    return KINDS.flatMap((kind) =>
+      [...view[`${kind}Endpoints`]]
+        .filter(([sid]) => sid !== own)
+        .map(([sid, endpoint]) => ({ sid, kind, endpoint, address: formatAddress(endpoint) })),
+    );
+  }
+
+  #tryPorts(triesAll: boolean): void {
+    const { view, lookup } = this.#options;
+    for (const socket of this.#trials) socket.destroy();
+    this.#trials.clear();
+    for (const { sid, kind, endpoint, address } of this.#ports()) {
+      if (view.active.servers.get(sid)?.role !== "participant" || this.#unfit.has(sid)) continue;
+      if (!triesAll && !this.#failing.has(address)) continue;
+      const socket = this.transport.dial(kind, { ...endpoint, lookup }, () => socket.end());
+      this.#trials.add(socket.resume());
+    }
+  }
+
+  #dial(inner: PeerTransport, kind: PeerPortKind, to: DialOptions, connected: () => void): Socket {
+    const address = formatAddress(to);
+    const beganMs = this.#options.clock.monotonicMs();
+    let stage: Failing["stage"] | null = "connect";
+    let error = "no answer";
+    const socket = inner.dial(kind, to, () => {
+      stage = null;
+      this.#failing.delete(address);
+      connected();
+    });
+    const advance = (next: Failing["stage"]) => () => void (stage &&= next);
+    return socket
+      .once("connect", advance("encrypted" in socket ? "tls" : "login"))
+      .once("secureConnect", advance("login"))
+      .on("error", (cause) => {
+        if (["ENOTFOUND", "EAI_AGAIN"].includes(errnoOf(cause) ?? "")) advance("name")();
+        error = stage === "tls" ? explainDialError(cause) : cause.message || String(errnoOf(cause));
+      })
+      .once("close", () => {
+        if (stage === null) return;
+        const { clock, logger } = this.#options;
+        const streak = extendStreak(
+          this.#failing.get(address),
+          error,
+          clock.monotonicMs(),
+          beganMs,
+        );
+        // A server that is merely slow ends no handshake.
+        this.#failing.set(address, { ...streak, stage: error === "no answer" ? "connect" : stage });
+        if (!isWorthLogging(streak)) return;
+        const failures = describeStreak(streak, streak.lastMs);
+        logger.warn("Connections to a server keep failing", { port: kind, address, failures });
+      });
+  }
+}
