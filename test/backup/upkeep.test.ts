@@ -238,7 +238,9 @@ test("the server reports probes, metrics and the status", async () => {
     nodeCount: 6,
   });
   receive({ kind: "lost", reason: "nobody answers" });
-  expect(await (await get("/readyz")).text()).toBe("Not archiving: nobody answers\n");
+  expect(await (await get("/readyz")).text()).toBe(
+    "Not archiving: 1 attempt has failed in the last 1 s; last error: nobody answers\n",
+  );
   const metrics = await (await get("/metrics")).text();
   expect(metrics).toMatch(/^ensemble_backup_following 0$/mu);
   expect(metrics).toContain(`ensemble_backup_last_zxid_counter ${history.zxid & 0xffffffffn}\n`);

@@ -194,12 +194,11 @@ test("systems are recognised by their nodes, and their traps are named", async (
     [
       /HBase \(\/hbase\) asks for sessions of 90 s by default, but gets at most 40 s/u,
       /HBase \(\/hbase\) gets no answer to stat,/u,
+      /Patroni \(\/service\/pg\) asks for sessions of 60 s, but gets at most 40 s/u,
       /Solr \(\/search\/solr\) gets no answer to mntr,/u,
     ].map(like),
   );
-  expect(diagnosis.gaps("systems")).toEqual(
-    [/^Patroni \(\/service\/pg\) has sessions of 40 s, .* unknown$/u, /ACLs hide/u].map(like),
-  );
+  expect(diagnosis.gaps("systems")).toEqual([like(/ACLs hide/u)]);
 });
 
 test("servers that differ from each other are named", async () => {

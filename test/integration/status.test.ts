@@ -265,7 +265,8 @@ test("status follows an outage, and the last server tells why it does not serve"
   const down = run("status", last);
   expect(await down.exit).toBe(4);
   expect(down.output).toContain("The server has no leader and looks for one");
-  expect(down.output).toContain(`start server ${leader} (${ensemble.connectString([leader])})`);
+  const [start] = /^Next: start .*/mu.exec(down.output) ?? [];
+  expect(start).toContain(`server ${leader} (${ensemble.connectString([leader])})`);
   expect(await run("top", last, "--once").exit).toBe(4);
   const lost = new ZkError("connectionLoss", "No session");
   const explain = async () => String(await explainNoServer(lost, ensemble.connectString([last])));

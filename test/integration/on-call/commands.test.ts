@@ -13,7 +13,9 @@ beforeAll(async () => {
   await site.start();
   await zk1.must("ensemble shell create /app one");
   zk1.background("ensemble backup archive backups --health-port 8090", "archiver.log");
-  await has(zk1, "archiver.log", /^Archiving/mu);
+  const isReady = async () =>
+    (await zk1.run("curl --fail --silent 127.0.0.1:8090/readyz")).code === 0;
+  await eventually("the archiver is ready", isReady, PATIENCE_MS, 500);
 }, 2 * PATIENCE_MS);
 
 afterAll(() => site[Symbol.asyncDispose]());
@@ -89,7 +91,7 @@ test("rebalance moves clients from the machine that it runs on", async () => {
   expect(elsewhere.text).toMatch(/zk2:8080.* on its machine/su);
   const there = await zk2.run(`ensemble rebalance -s ${SERVERS}`);
   clients.kill();
-  expect(there.text).toMatch(/^2 .* 15 +\d\b/mu);
+  expect(there.text).toMatch(/^2 .* 15 +10 +\d\b/mu);
 });
 
 test("the commands for data, backups and files work", async () => {
