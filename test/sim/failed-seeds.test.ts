@@ -61,6 +61,7 @@ const MISTAKES: readonly Row[] = [
   [95, "older logs beside a new epoch won an election"],
   [132, "false alarm: a split question hid a server's fault from status"],
   [141, "an incomplete disk forgot what it knew to be committed"],
+  [232, "a leader that used an epoch again replaced what an incomplete disk had left"],
   [279, "a disk that ran alone and lost its record won an election"],
   [332, "false alarm: the administrator did not know a warning"],
   [305, "a server that still ran alone gave way to a restore of its history"],

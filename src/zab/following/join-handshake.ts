@@ -163,7 +163,11 @@ export class JoinHandshake {
       return "The leader offers no snapshot, and nothing else will do";
     }
     if (type === PacketType.diff) return undefined;
-    return this.#refuseCut(zxid, this.#context.committedZxid);
+    const { committedZxid, lostZxid, history } = this.#context;
+    // What an incomplete disk has left of an earlier epoch may never have been committed.
+    const isLostToo =
+      type === PacketType.snap || zxidEpoch(history.last) === zxidEpoch(lostZxid ?? -1n);
+    return this.#refuseCut(zxid, committedZxid ?? (isLostToo ? lostZxid : undefined));
   }
 
   /**
