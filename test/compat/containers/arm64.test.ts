@@ -12,9 +12,9 @@ test.each([PLAIN, ROOT])(
     const inside = async (...words: string[]) => (await podman("exec", "arm", ...words)).stdout;
     const isHealthy = async () => (await podman("healthcheck", "run", "arm")).exitCode === 0;
     expect((await podman("inspect", "--format={{.Architecture}}", image)).stdout).toBe("arm64\n");
-    onTestFinished(
-      async () => void (await podman("rm", "--force", "--volumes", "--time=0", "arm")),
-    );
+    onTestFinished(async () => {
+      await podman("rm", "--force", "--volumes", "--time=0", "arm");
+    });
     await podman("run", "--detach", "--name=arm", "--network=none", "--pull=never", image);
     await eventually("the server is healthy", isHealthy, 150_000);
     expect(await inside("node", "-p", "process.arch")).toBe("arm64\n");

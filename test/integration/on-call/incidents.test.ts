@@ -246,7 +246,10 @@ const incidents: Record<string, Incident> = {
   "two servers are stopped": {
     stage: ({ zk2, zk3 }) => Promise.all([zk2.stop(), zk3.stop()]),
     says: [/^Next: start server 2 \(zk2:2181\) and server 3 \(zk3:2181\);/mu],
-    mend: ({ zk2, zk3 }) => [zk2.start(), zk3.start()],
+    mend: ({ zk2, zk3 }) => {
+      zk2.start();
+      zk3.start();
+    },
   },
   "a reload is refused": {
     stage: ({ zk2 }) => (zk2.edit("zoo.cfg", "tickTime=2000", "tickTime=2s"), zk2.run(RELOAD)),

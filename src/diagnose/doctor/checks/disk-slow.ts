@@ -5,7 +5,6 @@ import { asAlert, error, gap, given, optional, subjectsOf, warning } from "../ch
 import type { Check, Outcome } from "../check.ts";
 import { UnavailableFact, type Subject, type Syncs } from "../facts.ts";
 
-const { earlyMs, graveMs, stallMs } = LIMITS.sync;
 /** The syncs that a mean needs, and those that a 99th percentile needs. */
 const MEAN_COUNT_MIN = 5;
 const P99_COUNT_MIN = 100;
@@ -19,7 +18,7 @@ const TOO_FEW = new UnavailableFact(
 
 export const diskSlow: Check = {
   name: "disk-slow",
-  good: `syncs of the log take at most ${earlyMs} ms`,
+  good: `syncs of the log take at most ${LIMITS.sync.earlyMs} ms`,
   run: (facts) => {
     const all = subjectsOf(facts);
     const outcomes = all.flatMap((one) =>
@@ -31,11 +30,12 @@ export const diskSlow: Check = {
 
 function evaluate(subject: Subject, syncs: Syncs, all: readonly Subject[]): Outcome[] {
   const { what, ms } = typicalOf(syncs);
-  const isStalled = syncs.maxMs > stallMs && (syncs.p99Ms === null || syncs.count < P99_COUNT_MIN);
-  const isUnclear = syncs.count < P99_COUNT_MIN && ms > earlyMs && ms < CLEAR_MS;
+  const isStalled =
+    syncs.maxMs > LIMITS.sync.stallMs && (syncs.p99Ms === null || syncs.count < P99_COUNT_MIN);
+  const isUnclear = syncs.count < P99_COUNT_MIN && ms > LIMITS.sync.earlyMs && ms < CLEAR_MS;
   if ((syncs.count < MEAN_COUNT_MIN || isUnclear) && !isStalled) return [gap(subject, TOO_FEW)];
   const fix = `Put dataLogDir on an SSD that nothing else writes to${describeSharing(subject)}`;
-  if (ms <= earlyMs) {
+  if (ms <= LIMITS.sync.earlyMs) {
     const problem = `The slowest sync of the log took ${formatDuration(syncs.maxMs)}`;
     return isStalled ? [warning(subject, problem, fix)] : [];
   }
@@ -44,7 +44,7 @@ function evaluate(subject: Subject, syncs: Syncs, all: readonly Subject[]): Outc
     ...others.filter(({ count }) => count >= MEAN_COUNT_MIN).map((each) => typicalOf(each).ms),
   );
   const beside = bestMs * 2 < ms ? ` (${formatDuration(bestMs)} on the fastest server)` : "";
-  const report = ms > graveMs ? error : warning;
+  const report = ms > LIMITS.sync.graveMs ? error : warning;
   const early = ms > LIMITS.syncMs ? "" : `. The alert begins at ${LIMITS.syncMs} ms`;
   return [report(subject, `${what} takes ${formatDuration(ms)}${beside}${early}`, fix)];
 }
