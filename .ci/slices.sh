@@ -23,6 +23,7 @@ slice servers-quorum "${vitest[@]}" test/integration/{bootstrap,branches,data-ce
   test/integration/{disk-*,known-holes,lost-log,other-tree,planned-ends,recover,slow-learner,write-history}.test.ts
 slice servers-clients "${vitest[@]}" test/integration/{clickhouse,client-*,local-sessions,multi-create2}.test.ts \
   test/integration/{*limits,memory-guard,node-reaper,recipes/!(lock),second-month,sessions,throttles,watches}.test.ts
+slice servers-features "${vitest[@]}" test/integration/{changes*,inherited-acls,linearizable-reads}.test.ts
 slice servers-security "${vitest[@]}" test/integration/{accounts,audit,command-access,door-logins}.test.ts \
   test/integration/{encryption,fuzz-handshakes,hostile,https,*-identities,quorum-tls,safety}.test.ts \
   test/integration/{secrets-in-logs,secured-tools,tls}.test.ts

@@ -11,6 +11,8 @@ export type {
   FailureContext,
   CreatedNode,
   AddWatchOptions,
+  ChangeSet,
+  ChangesOptions,
   ClientOptions,
   CreateModeName,
   CreateOptions,
@@ -52,6 +54,7 @@ export type {
   ZkErrorCode,
   ZkErrorOptions,
 } from "./client/index.ts";
+export type { Change } from "./wire/index.ts";
 export {
   Barrier,
   Counter,

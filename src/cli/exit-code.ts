@@ -45,6 +45,8 @@ const BY_ERROR: Partial<Record<string, Partial<Record<string, number>>>> = {
     badVersion: ExitCode.conditionNotMet,
     nodeExists: ExitCode.conditionNotMet,
     notEmpty: ExitCode.conditionNotMet,
+    tooOld: ExitCode.conditionNotMet,
+    otherHistory: ExitCode.conditionNotMet,
     noAuth: ExitCode.notAllowed,
     authFailed: ExitCode.notAllowed,
     sessionClosedRequireSaslAuth: ExitCode.notAllowed,

@@ -8,6 +8,7 @@ import { loadServerConfig } from "../config/index.ts";
 import { registerAdopt } from "./adopt/command.ts";
 import { registerBackup } from "./backup/command.ts";
 import { registerBlame } from "./blame/command.ts";
+import { registerChanges } from "./changes/command.ts";
 import { registerCompletion } from "./completion/command.ts";
 import { registerConsole } from "./console/command.ts";
 import type { ConsoleDeps } from "./console/console-options.ts";
@@ -150,6 +151,7 @@ function registerDataCommands(program: Command, deps: ProgramDeps): void {
   registerRecover(program, deps);
   registerRejoin(program, deps);
   registerSubtree(program, deps);
+  registerChanges(program, deps);
   registerMirror(program, deps);
   registerDoctor(program, deps);
   registerRunbook(program, deps);

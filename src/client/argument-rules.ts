@@ -16,8 +16,21 @@ const isId = having({ scheme: is.text, id: is.text });
 export const isAcl = is.listOf(having({ perms: is.integer(0, 2 ** 31 - 1), id: isId }));
 
 export const requestRules: Rules<Options.RequestOptions> = { signal: is.signal };
-export const readRules: Rules<Options.ReadOptions> = { ...requestRules, watch: is.function };
+export const readRules: Rules<Options.ReadOptions> = {
+  ...requestRules,
+  watch: is.function,
+  linearizable: is.boolean,
+};
 export const watchRules: Rules<Options.WatchOptions> = { ...requestRules, recursive: is.boolean };
+
+export const changesRules: Rules<Options.ChangesOptions> = {
+  ...requestRules,
+  after: is.where("a zxid as a bigint, such as 0x100000001n", (value) => {
+    return typeof value === "bigint" && value >= 0n && value < 2n ** 63n;
+  }),
+  history: (value, name) => (value === null ? undefined : is.filledText(value, name)),
+  progressMs: is.milliseconds(1),
+};
 
 export const reconfigureRules: Rules<Options.ReconfigureOptions> = {
   ...requestRules,

@@ -8,7 +8,7 @@ import { JuteWriter, OpCode, openAcl, type Acl } from "../wire/index.ts";
 import { Call, operationOf, withCallersStack, type CallParts } from "./call.ts";
 import { Chroot } from "./chroot.ts";
 import { ClientEvents } from "./client-events.ts";
-import type { ClientOptions, RequestOptions } from "./client-options.ts";
+import type { ClientOptions, ReadOptions, RequestOptions } from "./client-options.ts";
 import { authEntry, backoffOf, sessionOptionsOf, transportOf } from "./client-parts.ts";
 import { readNothing } from "./replies.ts";
 import { parseConnectString, type ServerAddress } from "./servers/connect-string.ts";
@@ -185,10 +185,16 @@ export class Caller {
   /** Makes a request; `write` writes its body. */
   call<T>(
     parts: CallParts<T>,
-    options: RequestOptions | undefined,
+    options: ReadOptions | undefined,
     write: (writer: JuteWriter) => void,
   ): Promise<T> {
     const signal = options?.signal;
+    if (options?.linearizable === true) {
+      // A server answers the read after the sync. Another server is never behind that one.
+      const rest = { ...options, linearizable: false };
+      const both = [this.#sync(rest, parts), this.call(parts, rest, write)] as const;
+      return Promise.all(both).then(([, result]) => result);
+    }
     this.#writer.rewind(0);
     write(this.#writer);
     const call = new Call<T>(parts, this.#writer.takeCopy());
@@ -238,9 +244,19 @@ export class Caller {
     return call.promise;
   }
 
-  #sync(): Promise<void> {
-    const parts = { op: OpCode.sync, action: "sync", read: readNothing };
-    return this.call(parts, {}, (writer) => writer.writeString("/"));
+  /** @param purpose what an error names. */
+  #sync(
+    options: RequestOptions = {},
+    purpose: Pick<CallParts<unknown>, "action" | "path"> = { action: "sync" },
+  ): Promise<void> {
+    const { action, path } = purpose;
+    const parts = {
+      op: OpCode.sync,
+      action,
+      ...(path !== undefined && { path }),
+      read: readNothing,
+    };
+    return this.call(parts, options, (writer) => writer.writeString("/"));
   }
 
   #removeAtServer(serverPath: string, which: RemovableWatches): Promise<void> {

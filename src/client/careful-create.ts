@@ -256,3 +256,8 @@ function onlySignal({ signal }: { readonly signal?: AbortSignal | undefined }): 
 function parentOf(path: string): string {
   return parentPath(path.endsWith("/") ? `${path}0` : path);
 }
+
+/** Whether a create takes more than one request. */
+export function isCareful({ parents, protected: isProtected }: CreateOptions): boolean {
+  return parents !== undefined || isProtected === true;
+}

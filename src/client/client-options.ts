@@ -113,6 +113,11 @@ export interface RequestOptions {
 export interface ReadOptions extends RequestOptions {
   /** Called once, when the result of the read changes. */
   readonly watch?: Watcher;
+  /**
+   * Shows every write that was acknowledged before the call, to any client. It takes a round trip
+   * to a quorum. @default false
+   */
+  readonly linearizable?: boolean;
 }
 
 /** Options of `addWatch`. */
@@ -138,6 +143,19 @@ export type CreateModeName = keyof typeof CreateMode;
 export interface WatchOptions extends RequestOptions {
   /** Whether to watch all descendants, too. @default false */
   readonly recursive?: boolean;
+}
+
+/** Options of `changes`. */
+export interface ChangesOptions extends RequestOptions {
+  /** The zxid of the last transaction that the program has. Without it, a snapshot comes first. */
+  readonly after?: bigint | undefined;
+  /** The `history` that came with that zxid. Other histories may have the same zxids. */
+  readonly history?: string | null | undefined;
+  /**
+   * How often to yield the newest zxid without changes, if others have written elsewhere. A stored
+   * zxid then does not grow too old while the subtree is quiet. @default never
+   */
+  readonly progressMs?: number | undefined;
 }
 
 /** Options of `deleteSubtree`. */

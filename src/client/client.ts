@@ -14,15 +14,18 @@ import * as rules from "./argument-rules.ts";
 import { checkArgument, checkOptions, is } from "./arguments.ts";
 import type { CallParts } from "./call.ts";
 import { Caller } from "./caller.ts";
-import { createOrSet, createProtected, createWithParents, ensurePath } from "./careful-create.ts";
+import { createOrSet, createProtected, createWithParents } from "./careful-create.ts";
+import { ensurePath, isCareful } from "./careful-create.ts";
+import { followChanges, type ChangeSet } from "./changes/follow-changes.ts";
 import { clientDefaults, fixedSession } from "./client-options.ts";
 import type { AddWatchOptions, ClientOptions, CreateOptions } from "./client-options.ts";
 import type { CreateOrSetOptions, DeleteSubtreeOptions, ReadOptions } from "./client-options.ts";
 import type { EnsurePathOptions, ReconfigureOptions } from "./client-options.ts";
-import type { RequestOptions, WatchOptions } from "./client-options.ts";
+import type { ChangesOptions, RequestOptions, WatchOptions } from "./client-options.ts";
 import { ClientSession } from "./client-session.ts";
 import { deleteSubtree } from "./delete-subtree.ts";
 import { textOf, toJson, valueOf, type TextAndStat, type ValueAndStat } from "./node-values.ts";
+import { readChildren } from "./read-children.ts";
 import { CONFIG_PATH, encodeChange, readEnsembleConfig } from "./reconfiguration.ts";
 import type { EnsembleConfig, MembershipChange } from "./reconfiguration.ts";
 import { readAclAndStat, readChildrenAndStat, readDataAndStat } from "./replies.ts";
@@ -241,6 +244,17 @@ export class EnsembleClient extends ClientSession {
     return this.#read(parts, options, "child");
   }
 
+  /**
+   * Returns the data and Stat of each child, by its name. Each child is read by itself, and one
+   * that is deleted meanwhile is left out. A watch is that of `getChildren`.
+   */
+  async getChildrenWithData(
+    path: string,
+    options: ReadOptions = {},
+  ): Promise<Map<string, DataAndStat>> {
+    return readChildren(this, path, await this.getChildren(path, options), options.signal);
+  }
+
   /** Returns the number of nodes below a node, at any depth. */
   async countDescendants(path: string, options: RequestOptions = {}): Promise<number> {
     const action = "count the nodes below";
@@ -274,6 +288,17 @@ export class EnsembleClient extends ClientSession {
   watch(path: string, options: WatchOptions = {}): AsyncGenerator<WatchEvent, void, undefined> {
     checkOptions("watch", options, rules.watchRules);
     return watchEvents(this, path, options);
+  }
+
+  /**
+   * Iterates over the committed transactions at and below `path`: each once, in order, with its
+   * values, whichever servers fail. It shows what this client may read. The loop ends when the
+   * client is closed. It needs Ensemble's servers.
+   *
+   * @throws ZkError `tooOld` or `otherHistory` when it cannot go on without a gap.
+   */
+  changes(path: string, options: ChangesOptions = {}): AsyncGenerator<ChangeSet, void, undefined> {
+    return followChanges({ client: this, caller: this.#caller, path }, options);
   }
 
   /**
@@ -475,8 +500,3 @@ export class EnsembleClient extends ClientSession {
 
 type WatchKind = WatchRegistration["kind"];
 type PathCall<T> = CallParts<T> & { readonly path: string };
-
-/** Whether a create takes more than one request. */
-function isCareful({ parents, protected: isProtected }: CreateOptions): boolean {
-  return parents !== undefined || isProtected === true;
-}

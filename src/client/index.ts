@@ -3,6 +3,7 @@
 export { checkArgument, checkOptions, is, type Rule, type Rules } from "./arguments.ts";
 export { createMarked, deleteForSure } from "./careful-create.ts";
 export type { CreatedNode } from "./careful-create.ts";
+export type { ChangeSet } from "./changes/follow-changes.ts";
 export { callGuarded } from "./client-events.ts";
 export type { ErrorListener, FailureContext, StateListener } from "./client-events.ts";
 export type { ClientLogger } from "./client-logger.ts";
@@ -10,6 +11,7 @@ export { accessIn, fixedSession } from "./client-options.ts";
 export type {
   Access,
   AddWatchOptions,
+  ChangesOptions,
   ClientOptions,
   CreateModeName,
   CreateOptions,

@@ -58,6 +58,13 @@ export class Transaction<Results extends readonly TransactionResult[] = []> {
     return this.#with({ type: "check", path, version });
   }
 
+  /** Adds an operation that a recipe has made, such as that of `Queue.putOp`. */
+  add<Op extends TransactionOp>(
+    op: Op,
+  ): Transaction<[...Results, Extract<TransactionResult, Pick<Op, "type">>]> {
+    return this.#with(op);
+  }
+
   /**
    * Carries out all operations, or none.
    *

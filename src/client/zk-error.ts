@@ -9,7 +9,8 @@ import { ErrorCode, errorCodeName } from "../wire/index.ts";
 
 /**
  * The reason why a request failed. `clientClosed`: the client was closed; `queueFull`: too many
- * requests wait for replies; `unknownError`: a result code that this version does not know.
+ * requests wait for replies; `tooOld` and `otherHistory`: `changes` cannot go on from its zxid;
+ * `unknownError`: a result code that this version does not know.
  *
  * @useDeclaredType
  */
@@ -18,7 +19,7 @@ export type ZkErrorCode = keyof {
   [Code in keyof typeof ErrorCode | OwnCode as Exclude<Code, "ok">]: never;
 };
 
-type OwnCode = "clientClosed" | "queueFull" | "unknownError";
+type OwnCode = "clientClosed" | "queueFull" | "tooOld" | "otherHistory" | "unknownError";
 
 /** The name of the library's warnings of the process. */
 export const WARNING_TYPE = "EnsembleWarning";
@@ -193,6 +194,8 @@ const reasons: Readonly<Record<ZkErrorCode, string>> = {
   throttledOp: "the server is throttling requests",
   clientClosed: "the client is closed",
   queueFull: "too many requests are waiting for replies",
+  tooOld: "the server does not have the changes any more",
+  otherHistory: "the zxid belongs to another history",
   unknownError: "the server answered with an unknown code",
 };
 

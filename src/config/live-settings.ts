@@ -18,6 +18,12 @@ export interface LiveSettings {
   readonly maxCnxns: number;
   /** Feeds for archivers at a time; 0 is none. @default 10 */
   readonly feedsMax: number;
+  /** Readers of changes at a time; 0 is none. @default 10000 */
+  readonly changeReadersMax: number;
+  /** Whether each read waits for a sync. @default false */
+  readonly hasLinearizableReads: boolean;
+  /** The paths below which new nodes inherit ACLs, sorted. None is below another. */
+  readonly inheritingPaths: readonly string[];
   /** Whether a leader refuses writes that would outgrow the memory of a voter. @default true */
   readonly isMemoryGuarded: boolean;
   /**

@@ -2,6 +2,7 @@
  * Reads the settings that may change while a server runs from the values of a configuration file.
  * Session weights follow ZooKeeper: global and renewed sessions never weigh less than local ones.
  */
+import { isInSubtree, isValidPath } from "../wire/index.ts";
 import { parseFourLetterWords } from "./four-letter-words.ts";
 import type { ConnectionThrottleSettings, LiveSettings } from "./live-settings.ts";
 import { readIdentityLimits } from "./security/read-identity-limits.ts";
@@ -19,6 +20,9 @@ export function readLiveSettings(
     maxClientCnxns: values.integer("maxClientCnxns"),
     maxCnxns: values.integer("maxCnxns"),
     feedsMax: values.integer("ensemble.maxFeeds"),
+    changeReadersMax: values.integer("ensemble.maxChangeReaders"),
+    hasLinearizableReads: readIsLinearizable(values),
+    inheritingPaths: readInheritingPaths(values),
     isMemoryGuarded: values.boolean("ensemble.memoryGuard"),
     globalOutstandingLimit: values.integer("globalOutstandingLimit"),
     connectionThrottle: readConnectionThrottle(values),
@@ -28,6 +32,26 @@ export function readLiveSettings(
       values.boolean("readonlymode.enabled"),
     ),
   };
+}
+
+function readIsLinearizable(values: ConfigValues): boolean {
+  const kind = values.text("ensemble.reads") ?? "local";
+  if (kind === "local" || kind === "linearizable") return kind === "linearizable";
+  throw values.error("ensemble.reads", "local or linearizable");
+}
+
+function readInheritingPaths(values: ConfigValues): string[] {
+  const name = "ensemble.acl.inherit";
+  const texts = values
+    .text(name)
+    ?.split(",")
+    .map((text) => text.trim());
+  const paths = [...new Set(texts)].sort();
+  // A blank is more likely a missing comma, or the start of a comment, than a part of a name.
+  if (!paths.every((path) => isValidPath(path) && !/\s/u.test(path))) {
+    throw values.error(name, "paths with commas between them, such as /shop,/kafka");
+  }
+  return paths.filter((path) => !paths.some((top) => top !== path && isInSubtree(path, top)));
 }
 
 function readSessionTimeouts(

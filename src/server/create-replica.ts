@@ -118,6 +118,7 @@ function prepareOptions(config: ServerConfig, reconfig: ReconfigGate): PrepareOp
     reconfig,
     skipAcl: config.skipAcl,
     aclSchemes: config.auth.schemes,
+    inheritingPaths: () => config.live.inheritingPaths,
     extendedTypesEnabled: config.extendedTypesEnabled,
     clickHouse: config.clickHouse,
     listsClosedNodes: config.closeSessionTxnEnabled,

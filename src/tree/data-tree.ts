@@ -14,6 +14,7 @@ import { encodeData, isCreateOp, writeTxn } from "../wire/index.ts";
 import type { Acl, Operation, Txn, TxnHeader } from "../wire/index.ts";
 import type { SnapshotNode, SnapshotSink, SnapshotSource, TxnDigest } from "../wire/index.ts";
 import { OPEN_ACL_INDEX } from "./access/acl-table.ts";
+import type { FormerAcls } from "./access/former-acls.ts";
 import { publicPerms, type OpenNodes } from "./access/open-nodes.ts";
 import type { PastAcls } from "./access/past-acls.ts";
 import { DIGEST_VERSION, type TreeDigest } from "./digest.ts";
@@ -103,6 +104,10 @@ export class DataTree implements SnapshotSource {
 
   get pastAcls(): PastAcls {
     return this.#store.acls.past;
+  }
+
+  get formerAcls(): FormerAcls {
+    return this.#store.formerAcls;
   }
 
   get ephemeralCount(): number {
@@ -286,7 +291,7 @@ export class DataTree implements SnapshotSource {
       case OpCode.deleteContainer:
         return store.delete(this.#pathOf(op), txn);
       case OpCode.setACL:
-        return this.#notingAcl(op, store.setAcl(this.#pathOf(op), op.acl, op.version));
+        return this.#notingAcl(op, store.setAcl(this.#pathOf(op), op.acl, op.version, txn.zxid));
       case OpCode.createSession:
         this.globalSessions.set(txn.clientId, op.timeoutMs);
         return ErrorCode.ok;
@@ -376,6 +381,7 @@ export class DataTree implements SnapshotSource {
         throw new WireError("bad-value", "Cannot restore snapshot: it has no root node");
       }
       store.acls.past.beginAt(lastProcessedZxid);
+      store.formerAcls.knownFromZxid = lastProcessedZxid;
       store.acls.purgeUnused();
       store.quotas.restore();
       tree.#store = store;

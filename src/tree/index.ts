@@ -1,5 +1,5 @@
 /** Public API of `tree/`: the replicated state, and how requests read and change it. */
-export { fixAcl, isAllowed, isSuper } from "./access/acl.ts";
+export { fixAcl, isAllowed, isSuper, withoutHashes } from "./access/acl.ts";
 export { publicPerms, type OpenNodes } from "./access/open-nodes.ts";
 export { StoredAcls } from "./access/stored-acls.ts";
 export { isTokenSubject, isUriId } from "./access/workload-ids.ts";
@@ -12,7 +12,7 @@ export { CHILD_COUNTER_MAX, counterOf, isBusyCounter, rankParents } from "./node
 export type { BusyParent } from "./nodes/child-counter.ts";
 export { NodeKind, ttlOf } from "./nodes/node-kind.ts";
 export type { TreeListener } from "./nodes/node-store.ts";
-export { setHashSecret } from "./nodes/path-key.ts";
+export { PathKey, setHashSecret } from "./nodes/path-key.ts";
 export { isReadOp, isWriteOp } from "./operation-kinds.ts";
 export { figure, formatQuotaFigures, parseQuotaFigures } from "./quota-figures.ts";
 export type { QuotaFigures } from "./quota-figures.ts";

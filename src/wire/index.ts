@@ -2,6 +2,10 @@
 export { adler32 } from "./adler32.ts";
 export { intAt } from "./big-endian.ts";
 export { clockEpoch } from "./clock-epoch.ts";
+export { CHANGES_OP, CHANGES_PROBE, FROM_NOW, syncAnswerOf, wakePathOf } from "./changes.ts";
+export { readChangesReply, readChangesRequest } from "./changes.ts";
+export { writeChangesReply, writeChangesRequest } from "./changes.ts";
+export type { Change, ChangeBatch, ChangedTxn, ChangesRefusal, ChangesRequest } from "./changes.ts";
 export { FEED_OP, readFeedOffer, writeFeedOffer, type FeedOffer } from "./feed-offer.ts";
 export { FrameDecoder } from "./frame-decoder.ts";
 export {
@@ -38,6 +42,7 @@ export {
   baseName,
   isPermanent,
   isValidPath,
+  isInSubtree,
   isZooKeeperPath,
   joinPath,
   parentPath,

@@ -69,6 +69,12 @@ export function joinPath(parent: string, name: string): string {
   return parent === "/" ? `/${name}` : `${parent}/${name}`;
 }
 
+/** Whether `path` is `top`, or below it. */
+export function isInSubtree(path: string, top: string): boolean {
+  if (!path.startsWith(top)) return false;
+  return path.length === top.length || top === "/" || path.charCodeAt(top.length) === SLASH;
+}
+
 /** Whether a path belongs to the servers themselves. */
 export function isZooKeeperPath(path: string): boolean {
   return path === "/zookeeper" || path.startsWith("/zookeeper/");

@@ -66,6 +66,8 @@ export interface ServerExtensions {
   readonly hasTtlNodes?: boolean;
   /** Sent by a leader: the limit of another learner, if it is below `frameBytesMax`. */
   readonly leastFrameBytes?: number | undefined;
+  /** Sent with a PING: the checksum of `ensemble.acl.inherit`, for each voter that has the key. */
+  readonly inheritance?: readonly (readonly [sid: bigint, checksum: number])[] | undefined;
 }
 
 const MAGIC = 0x454e534d;
@@ -96,12 +98,15 @@ const KEEPER_OPS_BIT = 16_384;
 const TTL_NODES_BIT = 32_768;
 /** An int follows: the longest request that all learners accept, in bytes. */
 const LEAST_FRAME_BYTES_BIT = 65_536;
+/** An int follows, and so many pairs of a long and an int: server id, and checksum. */
+const INHERITANCE_BIT = 131_072;
 
 /** Appends the extensions; writes nothing if there are none. */
 export function writeExtensions(writer: JuteWriter, extensions: ServerExtensions): void {
   const { knowsHandOver, takesProgress, ensembleId, history, frameBytesMax, wantsLog } = extensions;
   const { historyId, memoryLimits, incarnation, fenced, comparesTrees, takesRuns } = extensions;
   const { proposedConfig, standing, hasKeeperOps, hasTtlNodes, leastFrameBytes } = extensions;
+  const { inheritance } = extensions;
   const mask =
     (knowsHandOver === true ? KNOWS_HAND_OVER_BIT : 0) |
     (takesProgress === true ? TAKES_PROGRESS_BIT : 0) |
@@ -119,7 +124,8 @@ export function writeExtensions(writer: JuteWriter, extensions: ServerExtensions
     (standing === undefined ? 0 : STANDING_BIT) |
     (hasKeeperOps === true ? KEEPER_OPS_BIT : 0) |
     (hasTtlNodes === true ? TTL_NODES_BIT : 0) |
-    (leastFrameBytes === undefined ? 0 : LEAST_FRAME_BYTES_BIT);
+    (leastFrameBytes === undefined ? 0 : LEAST_FRAME_BYTES_BIT) |
+    (inheritance === undefined ? 0 : INHERITANCE_BIT);
   if (mask === 0) return;
   writer.writeInt(MAGIC);
   writer.writeInt(mask);
@@ -130,7 +136,11 @@ export function writeExtensions(writer: JuteWriter, extensions: ServerExtensions
   }
   if (frameBytesMax !== undefined) writer.writeInt(frameBytesMax);
   if (historyId !== undefined) writer.writeString(historyId);
-  if (memoryLimits !== undefined) writeMemoryLimits(writer, memoryLimits);
+  if (memoryLimits !== undefined)
+    writePairs(
+      writer,
+      memoryLimits.map(({ sid, mib }) => [sid, mib]),
+    );
   if (incarnation !== undefined) writer.writeString(incarnation);
   if (fenced !== undefined) {
     writer.writeInt(fenced.length);
@@ -139,6 +149,7 @@ export function writeExtensions(writer: JuteWriter, extensions: ServerExtensions
   if (proposedConfig !== undefined) writer.writeString(proposedConfig);
   if (standing !== undefined) writer.writeString(formatStanding(standing));
   if (leastFrameBytes !== undefined) writer.writeInt(leastFrameBytes);
+  if (inheritance !== undefined) writePairs(writer, inheritance);
 }
 
 /**
@@ -176,6 +187,7 @@ export function readExtensions(reader: JuteReader): ServerExtensions {
     ...((mask & KEEPER_OPS_BIT) === 0 ? {} : { hasKeeperOps: true }),
     ...((mask & TTL_NODES_BIT) === 0 ? {} : { hasTtlNodes: true }),
     ...((mask & LEAST_FRAME_BYTES_BIT) === 0 ? {} : { leastFrameBytes: readFrameLimit(reader) }),
+    ...((mask & INHERITANCE_BIT) === 0 ? {} : { inheritance: readPairs(reader) }),
   };
 }
 
@@ -201,22 +213,26 @@ function readFrameLimit(reader: JuteReader): number {
   throw new WireError("bad-value", `Cannot decode extensions: requests of at most ${bytes} bytes`);
 }
 
-function writeMemoryLimits(writer: JuteWriter, limits: readonly MemoryLimit[]): void {
-  writer.writeVector(limits, ({ sid, mib }) => {
+function writePairs(writer: JuteWriter, pairs: readonly (readonly [bigint, number])[]): void {
+  writer.writeVector(pairs, ([sid, figure]) => {
     writer.writeLong(sid);
-    writer.writeInt(mib);
+    writer.writeInt(figure);
   });
 }
 
-function readMemoryLimits(reader: JuteReader): MemoryLimit[] {
-  const limits: MemoryLimit[] = [];
+function readPairs(reader: JuteReader): [bigint, number][] {
+  const pairs: [bigint, number][] = [];
   for (let left = reader.readInt(); left > 0; left--) {
-    const [sid, mib] = [reader.readLong(), reader.readInt()];
-    if (mib <= 0)
-      throw new WireError("bad-value", `Cannot decode extensions: ${mib} MiB of memory`);
-    limits.push({ sid, mib });
+    pairs.push([reader.readLong(), reader.readInt()]);
   }
-  return limits;
+  return pairs;
+}
+
+function readMemoryLimits(reader: JuteReader): MemoryLimit[] {
+  return readPairs(reader).map(([sid, mib]) => {
+    if (mib > 0) return { sid, mib };
+    throw new WireError("bad-value", `Cannot decode extensions: ${mib} MiB of memory`);
+  });
 }
 
 function readHistory(reader: JuteReader): LearnerHistory {

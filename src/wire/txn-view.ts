@@ -52,6 +52,10 @@ export class TxnView extends Operations implements TxnHeader {
     return this;
   }
 
+  get payloadBytes(): number {
+    return this.#end - this.#start;
+  }
+
   /** Returns a copy of the payload. */
   payload(): Buffer {
     return Buffer.from(this.bytes.subarray(this.#start, this.#end));

@@ -39,6 +39,7 @@ export function createContext(options: PeerOptions, outbox: Outbox): PeerContext
     timing,
     learnerLimits: options.learnerLimits ?? defaultLearnerLimits,
     frameLimits: options.frameLimits ?? new FrameLimits(),
+    told: { inheritance: undefined },
     features: new Features(options.features),
     memoryLimits: new MemoryLimits(sid, options.memoryLimitMiB),
     comparesTrees: options.comparesTrees ?? false,

@@ -9,7 +9,7 @@
  *
  * The core only keeps the limits; the code that turns requests into transactions checks them.
  */
-import { decodeLeaderInfo, encodeLeaderInfo, type ServerExtensions } from "../wire/index.ts";
+import type { ServerExtensions } from "../wire/index.ts";
 
 export class FrameLimits {
   /** This server's own limit, in bytes. */
@@ -54,15 +54,8 @@ export class FrameLimits {
     return this.ofEnsemble < (this.told ?? Infinity) ? this.ofEnsemble : undefined;
   }
 
-  /** The body of a PING. It repeats `toldLeast`, which changes when learners join. */
-  get pingBody(): Buffer | null {
-    const leastFrameBytes = this.toldLeast;
-    return leastFrameBytes === undefined ? null : encodeLeaderInfo({ leastFrameBytes });
-  }
-
-  /** @throws WireError if the body of the leader's PING is malformed. */
-  receivePing(body: Buffer | null): void {
-    this.#ofOthers = decodeLeaderInfo(body).leastFrameBytes;
+  receivePing(said: ServerExtensions): void {
+    this.#ofOthers = said.leastFrameBytes;
   }
 
   /** Drops the limit of the former leader, because this server begins to lead. */

@@ -3,8 +3,14 @@
  * The peer owns it; the current role (election, leader, learner) works on it.
  */
 import { assert, type Logger } from "../base/index.ts";
-import { zxidCounter } from "../wire/index.ts";
-import type { Ineligibility, LinkPacket, Run, VolumeRecord } from "../wire/index.ts";
+import { decodeLeaderInfo, encodeLeaderInfo, zxidCounter } from "../wire/index.ts";
+import type {
+  Ineligibility,
+  LinkPacket,
+  Run,
+  ServerExtensions,
+  VolumeRecord,
+} from "../wire/index.ts";
 import type { Configurations } from "./configurations.ts";
 import type { Candidate } from "./election/vote.ts";
 import type { MasterRotation } from "./following/master-rotation.ts";
@@ -68,6 +74,8 @@ export interface PeerContext {
   findIneligibility: () => Ineligibility | undefined;
   /** Limits how often this server, as a leader, steps down for a server of a later epoch. */
   readonly renewals: RenewalPace;
+  /** What the leader's PINGs tell of the voters' settings. The core only passes it on. */
+  readonly told: { inheritance: ServerExtensions["inheritance"] };
   /** Time of the current input. */
   nowMs: number;
 }
@@ -200,6 +208,20 @@ export function isObserver({ configs, sid, volume }: PeerContext): boolean {
  */
 export function observerPauseMs({ observers, configs, sid }: PeerContext, maxMs: number): number {
   return configs.isObserver(sid) ? observers.random.next() * maxMs : 0;
+}
+
+/** Returns the body of a PING. It repeats what may change while a learner is connected. */
+export function pingBody({ frameLimits, told: { inheritance } }: PeerContext): Buffer | null {
+  const leastFrameBytes = frameLimits.toldLeast;
+  const isEmpty = leastFrameBytes === undefined && inheritance === undefined;
+  return isEmpty ? null : encodeLeaderInfo({ leastFrameBytes, inheritance });
+}
+
+/** @throws WireError if the body of the leader's PING is malformed. */
+export function receivePingBody(context: PeerContext, body: Buffer | null): void {
+  const said = decodeLeaderInfo(body);
+  context.frameLimits.receivePing(said);
+  context.told.inheritance = said.inheritance;
 }
 
 /** Makes a run part of the state. */

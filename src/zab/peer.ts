@@ -33,6 +33,8 @@ import { Outbox, type LinkId, type LogPlace, type Ready, type Role } from "./rea
 const FIRST_DIALLED_LINK = 1;
 
 export class Peer {
+  /** The leader's driver sets it, and PINGs take it to the learners. */
+  readonly told: PeerContext["told"];
   readonly #context: PeerContext;
   readonly #outbox = new Outbox();
   readonly #search: RoleSearch;
@@ -48,6 +50,7 @@ export class Peer {
 
   constructor(options: PeerOptions) {
     this.#context = createContext(options, this.#outbox);
+    this.told = this.#context.told;
     this.#search = new RoleSearch(this.#context);
     this.#firstFences = this.#context.volume.fenced;
   }
@@ -65,10 +68,8 @@ export class Peer {
 
   /** Why the last leader found cannot be followed, if somebody has to intervene. */
   get rejection(): Rejection | undefined {
-    const { rejection } = this.#context;
-    return this.#role === undefined && !this.#isFenced()
-      ? (this.#search.rejection ?? rejection)
-      : rejection;
+    const isLooking = this.#role === undefined && !this.#isFenced();
+    return (isLooking ? this.#search.rejection : undefined) ?? this.#context.rejection;
   }
 
   get failedJoins(): FailedJoins | undefined {

@@ -13,6 +13,7 @@ describe("Servers under kills, freezes, partitions, full disks and changes of me
   test.each([
     ["three", "--servers 3 --seed 11 --minutes 0.8"],
     ["five", "--servers 5 --seed 12 --minutes 0.8"],
+    ["three with linearizable reads", "--linearizable --seed 14 --minutes 0.8"],
     ["three on loopback", "--loopback --seed 13 --minutes 0.3"],
   ])("keep their guarantees to clients: %s", async (_who, options) => {
     const { code, output } = await run(options.split(" "));

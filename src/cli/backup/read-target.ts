@@ -1,8 +1,8 @@
 /** Reads the options that choose a moment of a history. */
 import type { WantedMoment } from "../../backup/index.ts";
-import { wrongValue, EnsembleError, type Clock } from "../../base/index.ts";
+import { EnsembleError, type Clock } from "../../base/index.ts";
 import type { HistoryFlags } from "../shared/history/open-history.ts";
-import { readTime } from "../shared/option-values.ts";
+import { readTime, readZxid } from "../shared/option-values.ts";
 import type { OutputFlags } from "../shared/output/output.ts";
 
 export interface MomentFlags extends HistoryFlags, OutputFlags {
@@ -28,10 +28,4 @@ function readMoment({ time, zxid, before }: MomentFlags, clock: Clock): WantedMo
   if (before !== undefined) return { kind: "before", zxid: readZxid("--before", before) };
   if (time === undefined) return { kind: "latest" };
   return { kind: "time", timeMs: readTime("--time", time, clock.wallMs()) };
-}
-
-/** @throws EnsembleError `usage` */
-export function readZxid(option: string, text: string): bigint {
-  if (/^0x[0-9a-f]{1,16}$/iu.test(text)) return BigInt(text);
-  throw wrongValue(option, text, "a zxid such as 0x100000001");
 }

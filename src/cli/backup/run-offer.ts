@@ -17,8 +17,8 @@ import { Output } from "../shared/output/output.ts";
 import { printingLogger } from "../shared/printing-logger.ts";
 import { chooseEnsemble } from "./choose-ensemble.ts";
 import { openArchiveStore } from "./open-archive-store.ts";
-import { readPort } from "../shared/option-values.ts";
-import { readTarget, readZxid, type MomentFlags } from "./read-target.ts";
+import { readPort, readZxid } from "../shared/option-values.ts";
+import { readTarget, type MomentFlags } from "./read-target.ts";
 
 export interface OfferFlags extends MomentFlags {
   readonly token: string;

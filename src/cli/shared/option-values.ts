@@ -41,3 +41,9 @@ export function portArgument(text: string): number {
   if (port !== null) return port;
   throw new InvalidArgumentError(`Expected a port, 0 to ${PORT_MAX}.`);
 }
+
+/** @throws EnsembleError `usage` */
+export function readZxid(option: string, text: string): bigint {
+  if (/^0x[0-9a-f]{1,16}$/iu.test(text)) return BigInt(text);
+  throw wrongValue(option, text, "a zxid such as 0x100000001");
+}

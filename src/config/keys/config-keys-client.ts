@@ -154,6 +154,28 @@ export const CLIENT_KEYS: readonly ConfigKey[] = [
     doc: "Archivers that may get all data by the client ports at a time; 0 turns that off.",
   },
   {
+    name: "ensemble.maxChangeReaders",
+    kind: "integer",
+    default: "10000",
+    min: 0,
+    live: "changeReadersMax",
+    doc: "Loops over `client.changes` that a server feeds at a time; 0 turns that off.",
+  },
+  {
+    name: "ensemble.reads",
+    kind: "text",
+    default: "local",
+    live: "hasLinearizableReads",
+    doc: "`linearizable` makes each read here show all writes that were acknowledged before it.",
+  },
+  {
+    name: "ensemble.acl.inherit",
+    kind: "text",
+    default: null,
+    live: "inheritingPaths",
+    doc: "Paths, with commas. Below them, a new node with the open ACL gets its parent's ACL.",
+  },
+  {
     name: "maxSessionTimeout",
     from: "line",
     kind: "integer",

@@ -26,7 +26,7 @@ import type { PeerReach } from "../peers/peer-reach.ts";
 import type { EnsembleView } from "../reconfig/index.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { Leadership } from "../requests/leadership.ts";
-import { FileWatch } from "../safety/index.ts";
+import { FileWatch, type Inheritance } from "../safety/index.ts";
 import type { LeaderSessions } from "../sessions/leader-sessions.ts";
 import type { SessionService } from "../sessions/session-service.ts";
 import type { SettingsInForce } from "../settings-in-force.ts";
@@ -54,6 +54,7 @@ export interface ClientSide {
   readonly leadership: Leadership;
   readonly closer: GentleClose;
   readonly feeds: { readonly count: number };
+  readonly inheritance: Inheritance;
   readonly sessions: Pick<SessionService, "connectionOf" | "knows" | "end">;
   /** Tracks sessions and their expiry on a leader; undefined on other servers. */
   readonly leading: LeaderSessions | undefined;

@@ -5,13 +5,13 @@
  * who may resume which session.
  *
  * Invariant: `#pending` holds every request without a reply, oldest first. Its first request is one
- * whose answer comes from elsewhere (a write, a sync).
+ * whose answer comes from elsewhere (a write, a sync), or a read that waits for its round.
  */
 import { SampledTimer } from "../../base/index.ts";
-import { isReadOp, isWriteOp, type WaitingRequest } from "../../tree/index.ts";
+import { isReadOp, type WaitingRequest } from "../../tree/index.ts";
 import type { ReadContext, ReplyRest, TxnReply, Watcher } from "../../tree/index.ts";
 import { ErrorCode, FEED_OP, JuteReader, OpCode, WireError, Xid } from "../../wire/index.ts";
-import { readConnectRequest, readPathRequest } from "../../wire/index.ts";
+import { CHANGES_OP, readConnectRequest, readPathRequest, syncAnswerOf } from "../../wire/index.ts";
 import type { Acl, EventType, Id, TxnHeader } from "../../wire/index.ts";
 import { Meter } from "../accounts/index.ts";
 import type { Identity } from "../auth/index.ts";
@@ -24,9 +24,10 @@ import { FramedSocket, PauseReason } from "./framed-socket.ts";
 import type { FrameReceiver, WordOutcome } from "./framed-socket.ts";
 import { answerLogin } from "./login-reply.ts";
 import { PendingRequests } from "./pending-requests.ts";
-import { pathOfRead, restoreWatches, writeReadReply } from "./read-reply.ts";
+import { noteRead, restoreWatches, writeReadReply } from "./read-reply.ts";
 import { ReplyWriter } from "./reply-writer.ts";
 import { RequestCount } from "./request-count.ts";
+import { wayOf } from "./request-way.ts";
 import { writeWelcome } from "./welcome.ts";
 
 const noBody = Buffer.alloc(0);
@@ -187,7 +188,7 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
     this.#endReply(frame);
     this.#pending.finish(head);
     if (head.type === OpCode.closeSession) this.#leaveSession();
-    else this.#drain();
+    else this.drain();
   }
 
   /** Answers the oldest request: a sync that the leader has answered. */
@@ -196,10 +197,10 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
     if (head?.type !== OpCode.sync) return;
     this.#pending.shift();
     const frame = this.#replies.begin(head.xid, this.#gate.lastZxid, ErrorCode.ok);
-    this.#replies.out.writeString(path);
+    this.#replies.out.writeString(syncAnswerOf(path));
     this.#endReply(frame);
     this.#pending.finish(head);
-    this.#drain();
+    this.drain();
   }
 
   /** Sends a watch event, unless the client may not read the node. */
@@ -275,9 +276,7 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
   }
 
   releaseRequests(): void {
-    this.#wait.end(this.#gate.nowMs(), () => {
-      this.frames.release(PauseReason.throttled);
-    });
+    this.#wait.end(this.#gate.nowMs(), () => this.frames.release(PauseReason.throttled));
   }
 
   refused(error: WireError): void {
@@ -297,8 +296,7 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
     const reader = this.#reader.reset(buffer, offset, end);
     const xid = reader.readInt();
     const type = reader.readInt();
-    const bytes = end - offset;
-    this.count.received(bytes);
+    this.count.received(end - offset);
     this.#gate.touch(this);
     if (type === OpCode.auth || type === OpCode.sasl) {
       this.frames.after(this.identity.answer(type, reader), (answer) => {
@@ -316,34 +314,31 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
     } else if (this.#wait.isTooLong(type)) {
       if (this.#pending.length === 0) this.#reply(xid, this.#gate.lastZxid, ErrorCode.throttledOp);
       else this.#pending.add({ xid, type, body: noBody, bytes: 0, err: ErrorCode.throttledOp });
-    } else if (this.isReadOnly && (this.#isReplicated(type) || type === OpCode.sync)) {
-      this.#reply(xid, this.#gate.lastZxid, ErrorCode.notReadOnly);
-    } else if (this.#isReplicated(type)) {
-      const body = reader.readRest();
-      const added = this.#pending.add({ xid, type, body: null, bytes, err: ErrorCode.ok }, body);
-      added.counted = this.#gate.submit(this, {
-        xid,
-        type,
-        body,
-        hasCreate2: added.plainCreates !== null,
-      });
-    } else if (type === OpCode.sync) {
-      this.#pending.add({ xid, type, body: null, bytes, err: ErrorCode.ok });
-      this.#gate.sync(this, readPathRequest(reader));
-    } else if (this.#pending.length > 0) {
-      const body = reader.readRest();
-      this.#pending.add({ xid, type, body, bytes, err: ErrorCode.ok });
     } else {
-      this.#timer.start();
-      this.#answer(xid, type, reader);
-      this.count.answered(xid, type, this.#timer.stop());
+      this.#route(xid, type, reader, end - offset);
     }
   }
 
-  /** Whether a request becomes a transaction. Closing a local session does not. */
-  #isReplicated(type: number): boolean {
-    if (this.isLocal && type === OpCode.closeSession) return false;
-    return isWriteOp(type, this.#gate.takesKeeperWrites);
+  #route(xid: number, type: number, reader: JuteReader, bytes: number): void {
+    const way = wayOf(type, this.isLocal, this.#gate);
+    if (way === "local" && this.#pending.length === 0) {
+      this.#timer.start();
+      this.#answer(xid, type, reader);
+      this.count.answered(xid, type, this.#timer.stop());
+    } else if (way !== "local" && this.isReadOnly) {
+      this.#reply(xid, this.#gate.lastZxid, ErrorCode.notReadOnly);
+    } else if (way === "write") {
+      const body = reader.readRest();
+      const added = this.#pending.add({ xid, type, body: null, bytes, err: ErrorCode.ok }, body);
+      const hasCreate2 = added.plainCreates !== null;
+      added.counted = this.#gate.submit(this, { xid, type, body, hasCreate2 });
+    } else if (way === "sync") {
+      this.#pending.add({ xid, type, body: null, bytes, err: ErrorCode.ok });
+      this.#gate.sync(this, readPathRequest(reader));
+    } else {
+      const added = this.#pending.add({ xid, type, body: reader.readRest(), bytes, err: 0 });
+      if (way === "round") added.round = this.#gate.readRounds?.join(this) ?? null;
+    }
   }
 
   /** Answers a request that this server can answer alone. */
@@ -354,7 +349,7 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
     } else if (type === OpCode.setWatches || type === OpCode.setWatches2) {
       restoreWatches(this.#gate, this, type, reader);
       this.#reply(xid, this.#gate.lastZxid, ErrorCode.ok);
-    } else if (isReadOp(type, this.#gate.clickHouse)) {
+    } else if (isReadOp(type, this.#gate.clickHouse) || type === CHANGES_OP) {
       this.#answerRead(xid, type, reader);
     } else if (type === OpCode.closeSession) {
       this.#gate.endLocal(this);
@@ -383,18 +378,14 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
     const err = writeReadReply(this.#gate, this, type, reader);
     if (err !== ErrorCode.ok) this.#replies.fail(body, err);
     const bytes = this.#endReply(frame);
-    if (this.#gate.traffic.picksRead(bytes)) {
-      reader.rewind(start);
-      this.#gate.traffic.countRead(this, type, reader, { bytes, err });
-    }
-    if (bytes <= this.#frameBytesMax) return;
-    this.#gate.outputTooLong(this, { type, path: pathOfRead(type, reader, start), bytes });
+    noteRead(this.#gate, this, { type, reader, start, bytes, err }, this.#frameBytesMax);
   }
 
-  /** Answers the requests that have waited for an earlier one. */
-  #drain(): void {
+  /** Answers the requests that have waited for an earlier one, or for their round. */
+  drain(): void {
+    if (this.#stage !== "open") return;
     for (let next = this.#pending.peek(); next !== undefined; next = this.#pending.peek()) {
-      if (next.body === null) break;
+      if (next.body === null || next.round?.isDone === false) break;
       this.#pending.shift();
       try {
         if (next.err !== ErrorCode.ok) this.#reply(next.xid, this.#gate.lastZxid, next.err);

@@ -11,6 +11,7 @@ import type { ClientAuthenticator } from "../auth/index.ts";
 import type { Feeds } from "../feeds/index.ts";
 import type { BulkRequests } from "./bulk-requests.ts";
 import type { WordOutcome } from "./framed-socket.ts";
+import type { ReadRound } from "./pending-requests.ts";
 import type { RequestLimits } from "../limits/index.ts";
 import type { ServerMetrics } from "../metrics/index.ts";
 import type { ConnectionStatistics } from "../metrics/statistics.ts";
@@ -42,7 +43,9 @@ export interface ConnectionGate<Connection> {
   /** Undefined without an audit log. */
   readonly audit?: AccessAudit | undefined;
   /** Undefined on a server that has no history to send. */
-  readonly feeds?: Pick<Feeds, "offer" | "adopt"> | undefined;
+  readonly feeds?: Pick<Feeds, "offer" | "adopt" | "changes"> | undefined;
+  /** Undefined unless reads are linearizable. */
+  readonly readRounds?: { join(connection: Connection): ReadRound } | undefined;
   /** Undefined on a server whose sessions own nothing. */
   readonly bulk?: Pick<BulkRequests, "admit">;
   nowMs(): number;

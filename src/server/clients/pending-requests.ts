@@ -22,6 +22,11 @@ const AUTH_ENTRY_BYTES = 16;
 /** Up to this length of the identities, a write is not searched for such entries. */
 const SHORT_IDS_BYTES = 256;
 
+/** The sync that linearizable reads wait for. */
+export interface ReadRound {
+  readonly isDone: boolean;
+}
+
 export interface PendingRequest {
   readonly xid: number;
   readonly type: number;
@@ -38,11 +43,12 @@ export interface PendingRequest {
   readonly plainCreates: ReadonlySet<number> | null;
   /** Set if a write is among the samples of the traffic. */
   counted: Counted | null;
+  round: ReadRound | null;
 }
 
 type NewRequest = Omit<
   PendingRequest,
-  "receivedAtMs" | "expectedBytes" | "plainCreates" | "counted"
+  "receivedAtMs" | "expectedBytes" | "plainCreates" | "counted" | "round"
 >;
 
 interface Connection extends LimitedConnection {
@@ -93,6 +99,7 @@ export class PendingRequests {
       expectedBytes,
       plainCreates,
       counted: null,
+      round: null,
     };
     this.#requests.push(request);
     this.#connection.frames.expectedBytes += expectedBytes;

@@ -1,11 +1,13 @@
 /** The body of the reply to a read, within the limits on output. */
-import { ReplyLimitError, type ReadContext } from "../../tree/index.ts";
-import { ErrorCode, OpCode, WireError, readSetWatches, type JuteReader } from "../../wire/index.ts";
+import { ReplyLimitError, type ReadContext, type Watcher } from "../../tree/index.ts";
+import { CHANGES_OP, ErrorCode, OpCode, WireError, type JuteReader } from "../../wire/index.ts";
+import { readChangesRequest, readSetWatches, writeChangesReply } from "../../wire/index.ts";
 import type { Meter } from "../accounts/index.ts";
+import type { Traffic } from "../traffic/index.ts";
 import type { ConnectionGate } from "./connection-gate.ts";
 import type { FramedSocket } from "./framed-socket.ts";
 
-interface Reader extends ReadContext {
+interface Reader extends ReadContext, Watcher {
   readonly frames: FramedSocket;
   readonly replyBytesMax: number;
 }
@@ -25,7 +27,10 @@ export function writeReadReply<Client extends Reader>(
   }
   const start = frames.out.length;
   try {
-    return gate.reads.serve(type, reader, frames.out, client);
+    if (type !== CHANGES_OP) return gate.reads.serve(type, reader, frames.out, client);
+    if (gate.feeds === undefined) return ErrorCode.unimplemented;
+    writeChangesReply(frames.out, gate.feeds.changes.pull(client, readChangesRequest(reader)));
+    return ErrorCode.ok;
   } catch (error) {
     if (error instanceof WireError) return ErrorCode.marshallingError;
     if (!(error instanceof ReplyLimitError)) throw error;
@@ -40,10 +45,31 @@ export function writeReadReply<Client extends Reader>(
   }
 }
 
-/** Returns the path of the read whose body is at `start`; empty if it is about several nodes. */
-export function pathOfRead(type: number, reader: JuteReader, start: number): string {
+/** A read whose reply is written. Its body begins at `start` of `reader`. */
+interface AnsweredRead {
+  readonly type: number;
+  readonly reader: JuteReader;
+  readonly start: number;
+  readonly bytes: number;
+  readonly err: number;
+}
+
+/** Counts a read among the traffic, and reports a reply that is too long for most clients. */
+export function noteRead<Client extends Parameters<Traffic["countRead"]>[0]>(
+  gate: ConnectionGate<Client>,
+  client: Client,
+  { type, reader, start, bytes, err }: AnsweredRead,
+  bytesMax: number,
+): void {
+  if (type === CHANGES_OP) return;
+  if (gate.traffic.picksRead(bytes)) {
+    reader.rewind(start);
+    gate.traffic.countRead(client, type, reader, { bytes, err });
+  }
+  if (bytes <= bytesMax) return;
   reader.rewind(start);
-  return type === OpCode.multiRead ? "" : (reader.readString() ?? "");
+  const path = type === OpCode.multiRead ? "" : (reader.readString() ?? "");
+  gate.outputTooLong(client, { type, path, bytes });
 }
 
 /** Carries out setWatches or setWatches2. @throws WireError */

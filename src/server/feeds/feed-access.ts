@@ -1,9 +1,18 @@
 /**
  * Decides what a feed may carry: nothing that its client could not read with ordinary requests.
- * That takes READ in each ACL, and ADMIN in those with the hashes of passwords.
+ * That takes READ in each ACL, and ADMIN in those with the hashes of passwords. An archiver gets
+ * all or nothing. A reader of changes gets its part.
  */
-import { isAllowed, isSuper, type DataTree } from "../../tree/index.ts";
-import { OpCode, Perms, type Acl, type Id, type Txn } from "../../wire/index.ts";
+import { isAllowed, isSuper, withoutHashes, type DataTree } from "../../tree/index.ts";
+import {
+  OpCode,
+  Perms,
+  parentPath,
+  type Acl,
+  type Change,
+  type Id,
+  type Txn,
+} from "../../wire/index.ts";
 
 const WAY = "log in as a superuser, with --auth-file, a certificate or SASL";
 
@@ -44,6 +53,39 @@ export class FeedAccess {
     if (this.#readsAll) return true;
     tree.pastAcls.stamp(tree.lastProcessedZxid);
     return tree.pastAcls.after(zxid)?.every((acl) => this.#lacks(acl) === undefined) === true;
+  }
+
+  mayRead(acl: readonly Acl[]): boolean {
+    return this.#readsAll || isAllowed(acl, Perms.read, this.#ids);
+  }
+
+  /** Whether the tree still knows enough for `shown`, at and below `top`, from `zxid` on. */
+  canTellFrom(zxid: bigint, top: string, tree: DataTree): boolean {
+    if (this.#readsAll) return true;
+    const missed = tree.formerAcls.missedFrom(top, zxid);
+    if (missed.every((acl) => acl !== null && this.#lacks(acl) === undefined)) return true;
+    const mayHaveTree = tree.acls().every(([, acl]) => this.#lacks(acl) === undefined);
+    return mayHaveTree && this.mayHaveAllAfter(zxid - 1n, tree);
+  }
+
+  /**
+   * Returns a change as the client may see it; undefined unless it could read the node then, and
+   * can now. Only a listing tells a node's name, so the same goes for its parents up to `top`.
+   */
+  shown(change: Change, zxid: bigint, top: string, tree: DataTree): Change | undefined {
+    if (this.#readsAll) return change;
+    const may = (perms: number, path: string): boolean => {
+      const acls = tree.formerAcls.of(path, zxid);
+      const node = tree.getNode(path);
+      if (node !== undefined && node.czxid <= zxid) acls.push(tree.aclOf(node));
+      return acls.every((acl) => isAllowed(acl, perms, this.#ids));
+    };
+    for (let path = change.path; ; path = parentPath(path)) {
+      if (!may(Perms.read, path)) return undefined;
+      if (path === top) break;
+    }
+    const hides = "acl" in change && !may(Perms.admin, change.path);
+    return hides ? { ...change, acl: withoutHashes(change.acl) } : change;
   }
 
   #problem(path: string, acl: readonly Acl[]): string | undefined {

@@ -1,7 +1,7 @@
 /**
- * The feeds of a server (decision 0025), and the limits that they share. Every server that
- * serves clients can feed, because all that it applies is committed. Feeds end with the
- * connections of clients when the server leaves its role.
+ * The feeds of a server (decision 0025), the limits that they share, and its readers of changes.
+ * Every server that serves clients can feed, because all that it applies is committed. Feeds end
+ * with the connections of clients when the server leaves its role.
  */
 import { createHash } from "node:crypto";
 import { resolve } from "node:path";
@@ -12,6 +12,7 @@ import { Perms, writeFeedOffer, type TxnView, type JuteWriter } from "../../wire
 import type { AccessAudit } from "../audit/index.ts";
 import type { RateLimitedLog } from "../limits/index.ts";
 import type { Replica } from "../replica/replica.ts";
+import { ChangeReaders } from "./changes/change-readers.ts";
 import { Feed, type FeedClient, type FeedHost, type FeedMethod } from "./feed.ts";
 
 export interface FeedsOptions extends Pick<FeedHost, "config" | "replica" | "logger" | "catchUp"> {
@@ -25,6 +26,7 @@ export class Feeds implements FeedHost {
   readonly config: ServerConfig;
   readonly replica: Replica;
   readonly logger: Logger;
+  readonly changes: ChangeReaders;
   readonly #options: FeedsOptions;
   readonly #all = new Set<Feed>();
   readonly #wanted = new WeakSet<FeedClient>();
@@ -35,6 +37,7 @@ export class Feeds implements FeedHost {
     this.config = options.config;
     this.replica = options.replica;
     this.logger = options.logger;
+    this.changes = new ChangeReaders(options.replica, options.config);
     this.#options = options;
   }
 
@@ -73,6 +76,7 @@ export class Feeds implements FeedHost {
   /** Call for each transaction that is applied in service. */
   applied(applied: TxnView): void {
     this.replica.tree.pastAcls.stamp(applied.zxid);
+    this.changes.applied(applied);
     if (this.#all.size === 0) return;
     const { header, txn } = applied.decode();
     const payload = applied.payload();
@@ -81,6 +85,7 @@ export class Feeds implements FeedHost {
 
   /** Call at the end of each turn. */
   flush(nowMs: number): void {
+    this.changes.flush(nowMs);
     if (this.#all.size === 0) return;
     for (const feed of this.#all) {
       if (feed.isAdmitted && this.config.live.feedsMax === 0) feed.end(OFF);

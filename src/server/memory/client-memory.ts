@@ -1,16 +1,15 @@
 /**
  * The memory that the connections and watches of each server count as. Only that server knows them,
- * so a learner tells its leader with each PING. The figure stands first in the list of active
- * sessions, as the timeout of session 0. ZooKeeper and earlier releases ignore an unknown session.
+ * so a learner tells its leader with each PING.
  */
 import type { WatchTable } from "../../tree/index.ts";
+import { PingFigure, takeFigure, withFigure } from "../sessions/ping-figures.ts";
 
 const CONNECTION_BYTES = 6 * 1024;
 /** A watch besides its path. */
 const WATCH_BYTES = 100;
 /** Figures are rounded down to this, so that a client that comes and goes moves no limit. */
 export const UNIT_BYTES = 64 * 1024;
-const ENTRY_BYTES = 12;
 
 interface Clients {
   readonly connections: { readonly size: number };
@@ -35,19 +34,15 @@ export class ClientMemory {
 
   /** Returns a list of active sessions with this server's figure before it. */
   addTo(report: Buffer): Buffer {
-    const units = Math.floor(this.ownBytes / UNIT_BYTES);
-    if (units === 0) return report;
-    const entry = Buffer.alloc(ENTRY_BYTES);
-    entry.writeInt32BE(units, 8);
-    return Buffer.concat([entry, report]);
+    return withFigure(PingFigure.clientMemory, Math.floor(this.ownBytes / UNIT_BYTES), report);
   }
 
   /** Notes the figure in a learner's list of active sessions, and returns the list without it. */
   takeFrom(sid: bigint, report: Buffer): Buffer {
-    this.#reported.delete(sid);
-    if (report.length < ENTRY_BYTES || report.readBigInt64BE(0) !== 0n) return report;
-    this.#reported.set(sid, report.readUInt32BE(8) * UNIT_BYTES);
-    return report.subarray(ENTRY_BYTES);
+    const [units, rest] = takeFigure(PingFigure.clientMemory, report);
+    if (units > 0) this.#reported.set(sid, units * UNIT_BYTES);
+    else this.#reported.delete(sid);
+    return rest;
   }
 
   /** Returns the highest figure among this server and its followers, and forgets all others. */

@@ -67,6 +67,11 @@ export class LogSync {
     }
   }
 
+  /** Opens the log for another reader; see `Storage.openHistory`. @throws StorageError */
+  open(zxid: bigint): Promise<LogHistory | null> {
+    return this.#options.storage.openHistory(zxid);
+  }
+
   /** Closes the history of a link that is gone, or that gets something else. */
   release(link: LinkId): void {
     const history = this.#histories.get(link);

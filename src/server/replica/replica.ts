@@ -118,6 +118,11 @@ export class Replica {
     return this.#state.digests;
   }
 
+  /** The snapshots that this process has finished. */
+  get snapshotCount(): number {
+    return this.#snapshots.writtenCount;
+  }
+
   get diskCondition(): DiskCondition {
     return this.#disk.condition;
   }

@@ -43,6 +43,7 @@ const TURN_BYTES_MIN = 16 * 1024;
 const TURN_BYTES_MAX = 512 * 1024;
 
 export class SnapshotWriter {
+  writtenCount = 0;
   readonly #options: SnapshotWriterOptions;
   #transactionsLeft = 0;
   #bytesLeft = 0;
@@ -158,6 +159,7 @@ export class SnapshotWriter {
         digest: () => treeDigestRecord(tree),
         isBesideLog: true,
       });
+      this.writtenCount += 1;
       if (this.#options.purges) await storage.purge();
     } catch (error) {
       if (error instanceof StorageError && error.code === "sync-failed") {

@@ -4,16 +4,15 @@
  * Sessions are opened, kept alive, moved and expired (ZooKeeper 3.9 request processors, without
  * threads). This class decides nothing that the tree or the core could decide.
  */
-import { assertDefined, type Clock, type Logger } from "../../base/index.ts";
-import type { ServerConfig } from "../../config/index.ts";
+import { assertDefined } from "../../base/index.ts";
 import { WatchTable, isAllowed } from "../../tree/index.ts";
 import type { ReadService, TreeListener, WaitingRequest } from "../../tree/index.ts";
-import { OpCode, Perms, type TxnHeader } from "../../wire/index.ts";
-import type { Acl, ConnectRequest, Id, WireError } from "../../wire/index.ts";
+import { OpCode, Perms } from "../../wire/index.ts";
+import type { Acl, ConnectRequest, Id, TxnHeader, WireError } from "../../wire/index.ts";
 import type { PeerEvent } from "../../zab/index.ts";
 import { Accounts } from "../accounts/index.ts";
-import type { AccessAudit, AuditTrail } from "../audit/index.ts";
-import { ClientAuthenticator, type Logins } from "../auth/index.ts";
+import type { AccessAudit } from "../audit/index.ts";
+import { ClientAuthenticator } from "../auth/index.ts";
 import { BulkRequests } from "../clients/bulk-requests.ts";
 import { ClientAdmission } from "../clients/client-admission.ts";
 import type { ClientConnection, ClientGate } from "../clients/client-connection.ts";
@@ -25,11 +24,10 @@ import type { WordOutcome } from "../clients/framed-socket.ts";
 import { GentleClose } from "../clients/gentle-close.ts";
 import { withoutCreate2 } from "../clients/multi-stats.ts";
 import type { Feeds } from "../feeds/index.ts";
-import { RequestLimits, shareOfRequests, type RateLimitedLog } from "../limits/index.ts";
+import { RequestLimits, shareOfRequests } from "../limits/index.ts";
 import { ClientMemory } from "../memory/index.ts";
 import type { ServerMetrics } from "../metrics/index.ts";
 import { ConnectionStatistics } from "../metrics/statistics.ts";
-import type { EventRing } from "../past/index.ts";
 import type { ReplicaListener } from "../replica/replica-options.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { AppliedTxn } from "../replica/replicated-tree.ts";
@@ -45,25 +43,9 @@ import { createsEphemeral } from "./ephemeral-request.ts";
 import { fireWatches } from "./fire-watches.ts";
 import { renewKeeperOffer, takesKeeperWrites } from "./keeper-offer.ts";
 import type { Leadership } from "./leadership.ts";
+import type { RequestProcessorOptions } from "./processor-options.ts";
 import { ReadOnlyMode } from "./read-only-mode.ts";
 import type { RequestRouter } from "./request-router.ts";
-
-export interface RequestProcessorOptions extends Logins {
-  readonly config: ServerConfig;
-  readonly sid: bigint;
-  readonly clock: Clock;
-  readonly logger: Logger;
-  /** Log for warnings that clients can cause at will. */
-  readonly complaints: RateLimitedLog;
-  readonly metrics: ServerMetrics;
-  readonly events: EventRing;
-  /** The most bytes of requests without an answer. @default no limit */
-  readonly requestBytesMax?: number;
-  /** The audit log; undefined when it is off. */
-  readonly audit: AuditTrail | undefined;
-  fourLetterWord(connection: ClientConnection, word: string, rest: Buffer): WordOutcome;
-  failed(error: unknown): void;
-}
 
 export class RequestProcessor implements ReplicaListener, ClientGate {
   readonly statistics = new ConnectionStatistics();
@@ -119,8 +101,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
   }
 
   get reads(): ReadService {
-    if (this.#reads === undefined) throw new Error("The processor has no replica yet");
-    return this.#reads;
+    return assertDefined(this.#reads, "a processor is attached before it is used");
   }
 
   get lastZxid(): bigint {
@@ -152,6 +133,14 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
 
   get feeds(): Feeds {
     return this.#parts().feeds;
+  }
+
+  get inheritance(): AttachedParts["inheritance"] {
+    return this.#parts().inheritance;
+  }
+
+  get readRounds(): AttachedParts["rounds"] | undefined {
+    return this.#options.config.live.hasLinearizableReads ? this.#parts().rounds : undefined;
   }
 
   get watches(): WatchTable {
@@ -197,17 +186,13 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
       connection.destroy();
       return null;
     }
+    this.#parts().rounds.sendBefore(connection);
     this.#options.audit?.submitted(connection, request);
     const { localSessionsUpgradingEnabled, multiCreate2 } = this.#options.config;
-    if (
-      connection.isLocal &&
-      localSessionsUpgradingEnabled &&
-      createsEphemeral(request.type, request.body)
-    ) {
-      this.sessions.upgrade(connection);
-    }
-    const { sessionId, authInfo } = connection;
+    const { sessionId, authInfo, isLocal } = connection;
     const { xid: cxid, type, hasCreate2 } = request;
+    const mayUpgrade = isLocal && localSessionsUpgradingEnabled;
+    if (mayUpgrade && createsEphemeral(type, request.body)) this.sessions.upgrade(connection);
     const body = hasCreate2 && multiCreate2 !== true ? withoutCreate2(request.body) : request.body;
     this.#router().route({ sessionId, cxid, type, body, authInfo });
     return this.traffic.write(connection, type, body);
@@ -218,6 +203,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
   }
 
   sync(connection: ClientConnection, path: string): void {
+    this.#parts().rounds.sendBefore(connection);
     this.#router().sync(connection, path);
   }
 
@@ -252,6 +238,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
   closed(connection: ClientConnection): void {
     this.#connections.delete(connection);
     this.#watches.removeWatcher(connection);
+    this.feeds.changes.closed(connection);
     this.#replica().schedule();
     this.sessions.disconnected(connection);
   }
@@ -317,6 +304,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     }
     this.leadership.keep(this.turnMs());
     this.feeds.flush(this.turnMs());
+    this.#parts().rounds.send();
   }
 
   treeReplaced(): void {
@@ -358,6 +346,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     this.#options.events.addRole(event);
     this.#options.logger.info("Role changed", { role, serving, epoch, leader });
     if (!serving) {
+      this.feeds.changes.reset();
       this.#readOnly.roleChanged(role, this.nowMs());
       if (isHandOver) this.#keepClients();
       else if (role === "looking" || !this.#hold.isKeeping) this.#dropClients();

@@ -23,6 +23,7 @@ import type { RateLimitedLog } from "../limits/index.ts";
 import type { ClientMemory } from "../memory/index.ts";
 import type { ServerMetrics } from "../metrics/index.ts";
 import type { Replica } from "../replica/replica.ts";
+import type { Inheritance } from "../safety/index.ts";
 import { HERE, type PlainPacket, type SessionService } from "../sessions/session-service.ts";
 import { ObserverRelay } from "./observer-relay.ts";
 import { TtlNodeWarnings } from "./ttl-node-warnings.ts";
@@ -31,6 +32,7 @@ export interface RequestRouterOptions {
   readonly replica: Replica;
   readonly sessions: SessionService;
   readonly clientMemory: ClientMemory;
+  readonly inheritance: Inheritance;
   readonly clock: Clock;
   readonly logger: Logger;
   /** Log for warnings that clients can cause at will. */
@@ -155,17 +157,18 @@ export class RequestRouter {
 
   /** Handles an event of the core; must be called for all events. */
   event(event: PeerEvent): void {
-    const { sessions, clientMemory } = this.#options;
+    const { sessions, clientMemory, inheritance } = this.#options;
     if (event.kind === "packet") this.#receivePacket(event.link, event.packet);
     else if (event.kind === "revalidated") this.#revalidated(event.packet);
     else if (event.kind === "touched") {
-      sessions.touchedElsewhere(clientMemory.takeFrom(event.sid, event.data));
+      const { sid, data } = event;
+      sessions.touchedElsewhere(inheritance.takeFrom(sid, clientMemory.takeFrom(sid, data)));
     } else if (event.kind === "session-moved") {
       if (!this.relay.movedAway(event.sessionId)) sessions.movedAway(event.sessionId);
     } else if (event.kind === "ping") {
       // Leaders of both kinds read packets of a little more than twice the longest request.
       const bytesMax = Math.max(RUN_BYTES_MAX, 2 * this.#options.replica.requestBytesMax);
-      const data = clientMemory.addTo(sessions.report(bytesMax));
+      const data = clientMemory.addTo(inheritance.addTo(sessions.report(bytesMax)));
       this.sendToLeader({ type: PacketType.ping, zxid: event.zxid, data });
     } else if (event.kind === "client-holder-synced") this.#tellWhatLeft(event);
     else if (event.kind === "role" && !event.serving) {

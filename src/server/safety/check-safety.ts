@@ -7,6 +7,7 @@ import type { SnapshotSink } from "../../wire/index.ts";
 import { ServerTls } from "../tls/index.ts";
 import { FileWatch } from "./file-watch.ts";
 import { findRisks } from "./find-risks.ts";
+import { OpenHeirs } from "./inheritance.ts";
 import type { Finding } from "./safety-rule.ts";
 
 const ignore = (): void => undefined;
@@ -21,7 +22,8 @@ export interface SafetyReport {
 /** @throws ConfigError when a key store or trust store cannot be used. */
 export async function checkSafety(config: ServerConfig, clock: Clock): Promise<SafetyReport> {
   let unread: string | null = null;
-  const openNodes = await readOpenNodes(config).catch((error: unknown) => {
+  const openHeirs = new OpenHeirs(config.live.inheritingPaths);
+  const openNodes = await readOpenNodes(config, openHeirs).catch((error: unknown) => {
     unread = `the ACLs of the nodes are not checked: ${messageOf(error)}`;
     return null;
   });
@@ -31,6 +33,8 @@ export async function checkSafety(config: ServerConfig, clock: Clock): Promise<S
     tls: new ServerTls(config, clock, nullLogger),
     nowMs: clock.wallMs(),
     openNodes,
+    openHeirs,
+    votersWithoutInheritance: [],
     ...(await new FileWatch(config, clock).search()),
     plainLinkCount: 0,
     tokenKeysProblem: null,
@@ -38,12 +42,12 @@ export async function checkSafety(config: ServerConfig, clock: Clock): Promise<S
   return { findings, unread };
 }
 
-async function readOpenNodes(config: ServerConfig): Promise<OpenNodes> {
+async function readOpenNodes(config: ServerConfig, heirs: OpenHeirs): Promise<OpenNodes> {
   if ((await peekFolders(config)).isUnused) return new DataTree().openNodes;
   const { dataDir, dataLogDir } = config;
   const keys = readServerKeys(config.diskEncryption);
   const folders = { dataDir, dataLogDir, keys, logger: nullLogger };
-  const acls = new StoredAcls();
+  const acls = new StoredAcls((path, perms) => heirs.note(path, perms));
   const { snapshotZxid } = await verifyFolders(folders, {
     beginSnapshot: () => ({ sink: NO_SINK, finish: ignore }),
     replay: (payload) => acls.replay(payload),

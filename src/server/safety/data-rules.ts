@@ -26,6 +26,21 @@ export const DATA_RULES: readonly SafetyRule[] = [
     advice: "Give them ACLs that name their readers",
   },
   {
+    code: "open_inheriting_nodes",
+    find: ({ openHeirs: { count, paths } }) =>
+      count > 0 &&
+      `ensemble.acl.inherit covers ${count} open ${count === 1 ? "node" : "nodes"}: ` +
+        `${paths.join(", ")}${count > paths.length ? ", and more" : ""}`,
+    advice: "Close them with the shell's 'setAcl -R', because only new nodes inherit",
+  },
+  {
+    code: "uneven_inheritance",
+    find: ({ votersWithoutInheritance: ids }) =>
+      ids.length > 0 &&
+      `These voters are not known to have the same ensemble.acl.inherit: ${ids.join(", ")}`,
+    advice: "Give all voters the same paths, because only those of the leader count",
+  },
+  {
     code: "plain_files",
     find: ({ config }) =>
       config.diskEncryption?.isDecryptOnly !== false && "New logs and snapshots are not encrypted",

@@ -3,36 +3,16 @@ import type { Clock } from "../../base/index.ts";
 import type { ServerConfig } from "../../config/index.ts";
 import { findPlainFiles } from "../../storage/index.ts";
 import { findKeyBesideData, findReadableFiles } from "./exposed-files.ts";
+import { RepeatedSearch } from "./repeated-search.ts";
 import type { FileFacts } from "./safety-rule.ts";
 
 /** People move and remove such files at any time. */
 const FRESH_MS = 10_000;
 
-export class FileWatch {
-  readonly #config: ServerConfig;
-  readonly #clock: Clock;
-  #found: FileFacts = { plainFiles: null, readableFiles: [], keyBesideData: null };
-  #searchedAtMs = -Infinity;
-  #running: Promise<FileFacts> | null = null;
-
+export class FileWatch extends RepeatedSearch<FileFacts> {
   constructor(config: ServerConfig, clock: Clock) {
-    this.#config = config;
-    this.#clock = clock;
-  }
-
-  /** Returns the last result at once, and begins a search if that is old. */
-  look(): FileFacts {
-    if (this.#clock.monotonicMs() - this.#searchedAtMs > FRESH_MS) void this.search();
-    return this.#found;
-  }
-
-  /** Callers at the same time share one search. Never rejects. */
-  search(): Promise<FileFacts> {
-    return (this.#running ??= readFacts(this.#config).then((found) => {
-      this.#running = null;
-      this.#searchedAtMs = this.#clock.monotonicMs();
-      return (this.#found = found);
-    }));
+    const none = { plainFiles: null, readableFiles: [], keyBesideData: null };
+    super(none, () => readFacts(config), clock, FRESH_MS);
   }
 }
 

@@ -23,6 +23,10 @@ export interface SafetyFacts extends FileFacts {
   readonly nowMs: number;
   /** Null when the tree is not known. */
   readonly openNodes: OpenNodes | null;
+  /** The open nodes that `ensemble.acl.inherit` covers. */
+  readonly openHeirs: { readonly count: number; readonly paths: readonly string[] };
+  /** The other voters that lack this server's value of that key, or have not told it. */
+  readonly votersWithoutInheritance: readonly bigint[];
   /** Open links with other servers that have no TLS. */
   readonly plainLinkCount: number;
   /** The reason why the keys for tokens cannot be loaded; null if there is none. */

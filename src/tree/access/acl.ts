@@ -67,6 +67,14 @@ function isExact({ scheme, id }: Id): boolean {
   return scheme !== "ip" && scheme !== "world" && !(scheme === "sasl" && id === "super");
 }
 
+/** Returns an ACL as those see it who may not administer its node. */
+export function withoutHashes(acl: readonly Acl[]): readonly Acl[] {
+  return acl.map(({ perms, id }) => ({
+    perms,
+    id: id.scheme === "digest" ? { ...id, id: id.id.replace(/:.*/g, ":x") } : id,
+  }));
+}
+
 export function isSuper(ids: readonly Id[]): boolean {
   for (const { scheme } of ids) if (scheme === "super") return true;
   return false;

@@ -24,6 +24,12 @@ export class StoredAcls {
   #nodeCount = 0;
   #rootPerms = 0;
   #configPerms = 0;
+  readonly #counted: ((path: string, perms: number) => void) | undefined;
+
+  /** @param counted gets each node, with the permissions that everybody has on it. */
+  constructor(counted?: (path: string, perms: number) => void) {
+    this.#counted = counted;
+  }
 
   /** Takes the next transaction after the snapshot. @throws WireError */
   replay(payload: Buffer): void {
@@ -70,6 +76,7 @@ export class StoredAcls {
 
   #add(path: string, perms: number, owner: bigint): void {
     if (this.#closedSessions.has(owner)) return;
+    this.#counted?.(path, perms);
     this.#nodeCount += 1;
     this.#closed.add(perms, 1);
     if (path === "/") this.#rootPerms = perms;

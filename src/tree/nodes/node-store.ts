@@ -10,7 +10,8 @@
  */
 import { ErrorCode, EventType, dataLengthOf, encodeData } from "../../wire/index.ts";
 import type { Acl, EncodedData, EncodedNodes, Operation, SnapshotNode } from "../../wire/index.ts";
-import { AclTable } from "../access/acl-table.ts";
+import { AclTable, OPEN_ACL_INDEX } from "../access/acl-table.ts";
+import { FormerAcls } from "../access/former-acls.ts";
 import { TreeDigest, UNCOUNTED, contentChecksum } from "../digest.ts";
 import { Quotas } from "../quotas.ts";
 import { isBusyCounter, nextCounter } from "./child-counter.ts";
@@ -36,6 +37,7 @@ export interface TreeListener {
 export class NodeStore {
   readonly nodes: NodeTable;
   readonly acls = new AclTable();
+  readonly formerAcls = new FormerAcls();
   readonly ephemerals: EphemeralIndex;
   readonly digest = new TreeDigest();
   readonly quotas: Quotas;
@@ -99,6 +101,8 @@ export class NodeStore {
     if (path.isRoot) return ErrorCode.noNode;
     const parentPath = this.#parentPath.setParentOf(path);
     const parent = this.nodes.find(parentPath);
+    const node = this.nodes.find(path);
+    this.#noteDeletion(path, node, stamp);
     if (parent === undefined) return ErrorCode.noNode;
     // Needed even if the node is gone: a snapshot may have the parent from before the deletion, but
     // not the child.
@@ -106,7 +110,6 @@ export class NodeStore {
       parent.pzxid = stamp.zxid;
       this.#refreshDigest(parent);
     }
-    const node = this.nodes.find(path);
     if (node === undefined) return ErrorCode.noNode;
     const acl = this.aclOf(node);
     if (node.childCount > 0) this.#removeBelow(path.text);
@@ -131,8 +134,10 @@ export class NodeStore {
   }
 
   /** Replaces a node's ACL; `version` is the new aversion. Returns the node, or `noNode`. */
-  setAcl(path: PathKey, acl: readonly Acl[] | null, version: number): ZNode | number {
+  setAcl(path: PathKey, acl: readonly Acl[] | null, version: number, zxid = 0n): ZNode | number {
     const node = this.nodes.find(path);
+    const isOfItsTime = node !== undefined && node.czxid <= zxid && node.aversion === version - 1;
+    this.#noteFormerAcl(path, isOfItsTime ? node : undefined, zxid, false);
     if (node === undefined) return ErrorCode.noNode;
     const aclIndex = this.acls.acquire(acl);
     this.acls.release(node.aclIndex);
@@ -177,6 +182,20 @@ export class NodeStore {
     parent.cversion = cversion;
     parent.pzxid = stamp.zxid;
     this.#refreshDigest(parent);
+  }
+
+  #noteDeletion(path: PathKey, node: ZNode | undefined, stamp: ChangeStamp): void {
+    const isOfItsTime = node !== undefined && node.czxid <= stamp.zxid;
+    if (isOfItsTime && node.aclIndex === OPEN_ACL_INDEX && node.aversion === 0) return;
+    this.#noteFormerAcl(path, isOfItsTime ? node : undefined, stamp.zxid + 1n, true);
+  }
+
+  /** @param node undefined if replay finds none, or one from a later moment. */
+  #noteFormerAcl(key: PathKey, node: ZNode | undefined, untilZxid: bigint, isLast: boolean): void {
+    const { formerAcls } = this;
+    const path = key.text;
+    if (node === undefined) formerAcls.summarise(path, null, untilZxid);
+    else formerAcls.add({ path, czxid: node.czxid, acl: this.aclOf(node), untilZxid, isLast });
   }
 
   #countIn(path: PathKey, node: ZNode, dataLength: number): void {

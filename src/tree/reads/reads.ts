@@ -12,11 +12,12 @@ import {
   Perms,
   WireError,
   isKeeperRead,
+  writeAcl,
 } from "../../wire/index.ts";
 import type { Acl, Id, JuteReader, SetWatches } from "../../wire/index.ts";
 import { writeMultiHeader } from "../../wire/index.ts";
 import { OPEN_ACL_INDEX } from "../access/acl-table.ts";
-import { isAllowed } from "../access/acl.ts";
+import { isAllowed, withoutHashes } from "../access/acl.ts";
 import type { DataTree } from "../data-tree.ts";
 import type { NamespaceLoad } from "../namespace-load.ts";
 import { hasRunOut } from "../nodes/child-counter.ts";
@@ -257,13 +258,7 @@ export class ReadService {
     // Clients that may not change the ACL do not see the hashes of passwords.
     const isAdmin = this.#mayRead(node, Perms.admin, authInfo);
     const acl = this.#tree.aclOf(node);
-    writer.writeInt(acl.length);
-    for (const { perms, id } of acl) {
-      const isHidden = !isAdmin && id.scheme === "digest";
-      writer.writeInt(perms);
-      writer.writeString(id.scheme);
-      writer.writeString(isHidden ? id.id.replace(/:.*/g, ":x") : id.id);
-    }
+    writeAcl(writer, isAdmin ? acl : withoutHashes(acl));
     writeNodeStat(writer, node);
     return ErrorCode.ok;
   }

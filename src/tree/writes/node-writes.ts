@@ -4,6 +4,7 @@
  * has then changed nothing. Or it returns 0, and has recorded the change and written the operation.
  */
 import { ErrorCode, OpCode, Perms, dataLengthOf, openAcl } from "../../wire/index.ts";
+import { isInSubtree, parentPath } from "../../wire/index.ts";
 import type { CreateOp, EncodedData, Operation } from "../../wire/index.ts";
 import { defaultAclSchemes, fixAcl, isAllowed } from "../access/acl.ts";
 import { CONFIG_PATH, type DataTree } from "../data-tree.ts";
@@ -33,6 +34,7 @@ export class NodeWrites {
   readonly #skipAcl: boolean;
   readonly #extendedTypesEnabled: boolean;
   readonly #aclSchemes: ReadonlySet<string>;
+  readonly #inheritingPaths: () => readonly string[];
 
   constructor(tree: DataTree, options: PrepareOptions) {
     this.#tree = tree;
@@ -43,6 +45,7 @@ export class NodeWrites {
     this.#skipAcl = options.skipAcl;
     this.#extendedTypesEnabled = options.extendedTypesEnabled ?? false;
     this.#aclSchemes = options.aclSchemes ?? defaultAclSchemes;
+    this.#inheritingPaths = options.inheritingPaths ?? (() => []);
   }
 
   /** Sets `path` to that of `op`, and returns it. */
@@ -59,10 +62,11 @@ export class NodeWrites {
     const path = this.pathOf(op);
     if (!hasParentPath(path)) return ErrorCode.badArguments;
     if (this.#clickHouse && isKeeperKey(path)) return ErrorCode.badArguments;
-    const acl = fixAcl(op.acl, request.authInfo, this.#aclSchemes);
-    if (acl === null) return ErrorCode.invalidAcl;
+    const asked = fixAcl(op.acl, request.authInfo, this.#aclSchemes);
+    if (asked === null) return ErrorCode.invalidAcl;
     const parent = this.changes.parentOf(path);
     if (parent === undefined) return ErrorCode.noNode;
+    const acl = asked === openAcl && this.#inherits(parent) ? parent.acl : asked;
     if (!this.mayDo(parent, Perms.create, request)) return ErrorCode.noAuth;
     if (isSequential(op.flags)) path.appendSequence(parent.cversion);
     if (!isValidKey(path)) return ErrorCode.badArguments;
@@ -179,6 +183,12 @@ export class NodeWrites {
 
   mayDo(node: PendingNode, perms: number, { authInfo }: PrepareRequest): boolean {
     return this.#skipAcl || node.acl === openAcl || isAllowed(node.acl, perms, authInfo);
+  }
+
+  /** Whether the new node at `path` takes its parent's ACL in the place of the open one. */
+  #inherits(parent: PendingNode): boolean {
+    if (parent.acl === openAcl) return false;
+    return this.#inheritingPaths().some((top) => isInSubtree(parentPath(this.path.text), top));
   }
 
   #remove(parent: PendingNode, node: PendingNode, zxid: bigint): void {

@@ -42,6 +42,8 @@ export interface PrepareOptions {
   readonly extendedTypesEnabled?: boolean;
   /** Schemes that ACLs may name besides `world` and `auth`. @default ip and digest */
   readonly aclSchemes?: ReadonlySet<string>;
+  /** Returns the paths below which a new open node gets its parent's ACL. @default none */
+  readonly inheritingPaths?: () => readonly string[];
   /** @default no limits */
   readonly limits?: LimitOptions;
   /** @default no limit */

@@ -16,15 +16,8 @@
  * own id.
  */
 import { Fifo } from "../../base/index.ts";
-import {
-  JuteReader,
-  PacketType,
-  QuorumConfigError,
-  WireError,
-  formatHex,
-  makeZxid,
-  zxidEpoch,
-} from "../../wire/index.ts";
+import { JuteReader, PacketType, QuorumConfigError, WireError } from "../../wire/index.ts";
+import { formatHex, makeZxid, zxidEpoch } from "../../wire/index.ts";
 import type { LinkPacket, Run } from "../../wire/index.ts";
 import { adoptHistory, settleHistory } from "../branches/naming.ts";
 import { adoptIdentity, settleIdentity } from "../ensemble-identity.ts";
@@ -398,14 +391,13 @@ export class Follower implements RoleMachine {
   }
 
   #receiveOther(packet: LinkPacket): void {
-    if (packet.type === PacketType.ping) this.#context.frameLimits.receivePing(packet.data);
     if (isHandOverPacket(packet) && this.#phase === "active") {
       this.#successor = receiveHandOver(packet, this.#context, this.newestZxid);
     } else if (isComparisonPacket(packet)) {
       // A server whose disk has just become whole is in service only for its leader.
       if (!this.isServing || this.link === undefined) return;
       receiveComparison(this.#context, this.link, packet, this.#master?.learners());
-    } else if (!passOn(packet, this.#context.outbox, this.#syncs)) {
+    } else if (!passOn(packet, this.#context, this.#syncs)) {
       this.#end(`Unexpected packet type ${packet.type}`);
     }
   }

@@ -11,7 +11,7 @@
  */
 import { PacketType, makeZxid, zxidCounter, zxidEpoch } from "../../wire/index.ts";
 import type { QuorumPacket, Run } from "../../wire/index.ts";
-import type { PeerContext } from "../peer-context.ts";
+import { pingBody, type PeerContext } from "../peer-context.ts";
 import type { LearnerHost, LinkId, LogPlace } from "../ready.ts";
 import { admitLearner } from "./admit-learner.ts";
 import { tellEpoch } from "./discovery.ts";
@@ -74,12 +74,12 @@ export class ObserverMaster implements LearnerHost {
 
   tick(): void {
     const { context, learners } = this.#parts;
-    const { nowMs, timing, outbox, history, frameLimits } = context;
+    const { nowMs, timing, outbox, history } = context;
     learners.dropSilent(true);
     for (const learner of learners.all()) this.#synchronise(learner);
     if (nowMs < this.#nextPingAtMs) return;
     this.#nextPingAtMs = nowMs + timing.tickMs / 2;
-    outbox.broadcast(learners.startRound(), PacketType.ping, history.last, frameLimits.pingBody);
+    outbox.broadcast(learners.startRound(), PacketType.ping, history.last, pingBody(context));
   }
 
   /** Sends observers a committed run; `designated` leads after a reconfiguration. */

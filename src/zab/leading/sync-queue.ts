@@ -17,7 +17,7 @@
  */
 import { Fifo } from "../../base/index.ts";
 import { PacketType } from "../../wire/index.ts";
-import type { PeerContext } from "../peer-context.ts";
+import { pingBody, type PeerContext } from "../peer-context.ts";
 import type { LinkId, Outbox } from "../ready.ts";
 import type { Learner, LearnerTable } from "./learner-table.ts";
 
@@ -67,9 +67,9 @@ export class SyncQueue {
 
   /** Sends a PING to every learner in service. */
   startRound(zxid: bigint): void {
-    const { outbox, frameLimits } = this.#context;
+    const { outbox } = this.#context;
     this.#roundReady = outbox.readyCount;
-    outbox.broadcast(this.#learners.startRound(), PacketType.ping, zxid, frameLimits.pingBody);
+    outbox.broadcast(this.#learners.startRound(), PacketType.ping, zxid, pingBody(this.#context));
   }
 
   /**

@@ -37,6 +37,8 @@ const POLL_MS = 20;
 export interface RunOptions {
   readonly seed: number;
   readonly durationMs: number;
+  /** Whether each read must be as fresh as one after a sync. */
+  readonly isLinearizable?: boolean;
   readonly report?: (line: string) => void;
   /** Takes the place of the faults. `durationMs` is then a guess at how long it takes. */
   readonly hurt?: () => Promise<void>;
@@ -111,14 +113,14 @@ export class FaultRun {
   }
 
   #startClients(): RecordingClient[] {
-    const { seed, durationMs } = this.#options;
+    const { seed, durationMs, isLinearizable = false } = this.#options;
     const history = this.#history;
     const workload = new Workload(seededRandom(seed ^ 0x10ad), history, durationMs + TAIL_MS);
     const hosts = this.#ensemble.members.map(({ host }) => host);
     for (let index = 0; index < CLIENTS; index++) {
       const random = seededRandom(seed ^ (index + 1));
       const options = { random, history, workload, hosts, port: this.#stage.network.ports.client };
-      this.#clients.push(new RecordingClient(options));
+      this.#clients.push(new RecordingClient({ ...options, isLinearizable }));
     }
     return this.#clients;
   }

@@ -25,6 +25,8 @@ const { values } = parseArgs({
     minutes: { type: "string", default: "1" },
     seed: { type: "string", default: String(Math.floor(Math.random() * 0x40000000)) },
     servers: { type: "string", default: "3" },
+    /** Servers have `ensemble.reads=linearizable`, and clients send no syncs. */
+    linearizable: { type: "boolean", default: false },
     loopback: { type: "boolean", default: false },
     /** Set by this program when it runs itself again. */
     contained: { type: "boolean", default: false },
@@ -49,11 +51,13 @@ async function main(): Promise<number> {
     : await LoopbackNetwork.open(ids);
   console.log(`Seed ${seed}: ${serverCount} servers, ${network.description}`);
   const baseFolder = mkdtempSync(path.join(tmpdir(), "ensemble-faults-"));
-  const options = { network, baseFolder, hasDisks: values.contained };
+  const isLinearizable = values.linearizable;
+  const settingsOf = () => (isLinearizable ? { "ensemble.reads": "linearizable" } : {});
+  const options = { network, baseFolder, hasDisks: values.contained, settingsOf };
   const logs = startLogWatch();
   const stage = await setStage(serverCount, options);
   const report = (line: string): void => console.log(line);
-  const outcome = await new FaultRun(stage, { seed, durationMs, report }).run();
+  const outcome = await new FaultRun(stage, { seed, durationMs, report, isLinearizable }).run();
   await stage.ensemble.dispose();
   return conclude({ ...outcome, problems: [...outcome.problems, ...logs.takeLeaks()] }, baseFolder);
 }
@@ -61,6 +65,7 @@ async function main(): Promise<number> {
 function runAgain(containment: readonly string[], seed: number): Promise<number> {
   const file = fileURLToPath(import.meta.url);
   const args = ["--minutes", values.minutes, "--servers", values.servers, "--seed", String(seed)];
+  if (values.linearizable) args.push("--linearizable");
   return runContained(containment, [process.execPath, file, "--contained", ...args]);
 }
 

@@ -46,6 +46,8 @@ export interface ClientOptions {
   readonly workload: Workload;
   readonly hosts: readonly string[];
   readonly port: number;
+  /** Whether the reads that must be fresh go without their syncs. */
+  readonly isLinearizable?: boolean;
 }
 
 interface Session {
@@ -164,7 +166,8 @@ export class RecordingClient {
     if (session === undefined) return;
     const waiting = new Map<number, Operation>();
     const frames = asked.flatMap((one) => {
-      const sync = one.isSynced ? [request(++this.#xid, OpCode.sync, body.path(one.path))] : [];
+      const hasSync = one.isSynced && this.#options.isLinearizable !== true;
+      const sync = hasSync ? [request(++this.#xid, OpCode.sync, body.path(one.path))] : [];
       const operation = this.#begin(session, one);
       waiting.set(++this.#xid, operation);
       return [...sync, frameOf(this.#xid, one)];

@@ -17,6 +17,9 @@ const PROGRAM = /^```ts\n(?<code>.*?)^```\n\nIt prints:\n\n```text\n(?<output>.*
 const SERVER = "127.0.0.1:2181";
 
 const examples = [
+  "README.md",
+  "docs/concepts/guarantees.md",
+  "docs/develop/changes.md",
   "docs/develop/typescript.md",
   ...globSync("docs/develop/recipes/*.md", { cwd: ROOT }),
 ].flatMap((page) => {
@@ -34,7 +37,7 @@ const examples = [
 let ensemble: TestEnsemble;
 
 beforeAll(async () => {
-  ensemble = await TestEnsemble.start(1);
+  ensemble = await TestEnsemble.start(1, { "ensemble.acl.inherit": "/README-md-program-1/shop" });
   await ensemble.whenServing();
 });
 

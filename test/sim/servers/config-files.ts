@@ -54,6 +54,7 @@ export function configFiles(
     "admin.enableServer=false",
     "maxClientCnxns=0",
     "db.autocreate=false",
+    ...(options.isLinearizable === true ? ["ensemble.reads=linearizable"] : []),
     `observerMasterPort=${options.observerMasters ? 2889 : 0}`,
     ...(isChangeable ? ["reconfigEnabled=true", "standaloneEnabled=false", "skipACL=yes"] : []),
     ...(roles.size > 1 || isChangeable

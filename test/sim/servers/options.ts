@@ -127,6 +127,8 @@ export interface SimOptions {
   readonly members: MemberOptions;
   /** Whether nothing can keep a server from answering in time. @default false */
   readonly isFaultless?: boolean;
+  /** Whether servers have `ensemble.reads=linearizable`. @default false */
+  readonly isLinearizable?: boolean;
 }
 
 /** Returns the options of the run with this seed. */

@@ -1,10 +1,16 @@
 /** Simulates whole servers under faults that ordinary seeds seldom draw. */
 import { expect, test } from "vitest";
-import { deletedFiles, expiringOwners, halfKnownChanges } from "./mutations/circumstances.ts";
+import {
+  deletedFiles,
+  deposedReaders,
+  expiringOwners,
+  halfKnownChanges,
+} from "./mutations/circumstances.ts";
 import { runSeeds } from "./run-seeds.ts";
 
 const EXPIRY_SEEDS = 20;
 const DELETION_SEEDS = 20;
+const READ_SEEDS = 50;
 const BLACKOUT_SEEDS = 150;
 
 test("no watch is lost when connections break while sessions with ephemeral nodes expire", async () => {
@@ -30,6 +36,15 @@ test("no write is lost when files are deleted under running servers", async () =
   const seeds = Array.from({ length: DELETION_SEEDS }, (_, index) => index + 1);
   const results = await Promise.all(
     [1, 3].map((voters) => runSeeds({ seeds, override: { ...deletedFiles, voters } })),
+  );
+  expect(results.flat().flatMap(({ failure }) => failure?.message ?? [])).toEqual([]);
+  expect(results.flat().filter(({ epochs }) => epochs > 1).length).toBeGreaterThan(seeds.length);
+});
+
+test("linearizable reads show all acknowledged writes, also at deposed leaders", async () => {
+  const seeds = Array.from({ length: READ_SEEDS }, (_, index) => index + 1);
+  const results = await Promise.all(
+    [{ isLinearizable: true }, deposedReaders].map((override) => runSeeds({ seeds, override })),
   );
   expect(results.flat().flatMap(({ failure }) => failure?.message ?? [])).toEqual([]);
   expect(results.flat().filter(({ epochs }) => epochs > 1).length).toBeGreaterThan(seeds.length);

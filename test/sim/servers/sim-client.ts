@@ -164,6 +164,11 @@ export class SimClient {
     this.read(request, above);
   }
 
+  /** Sends a read that must show as much without a sync. */
+  readFresh(request: ReadRequest): void {
+    this.read(request, this.#acknowledged.zxid);
+  }
+
   /** Sends pings, and leaves a server that does not answer. */
   #keep(): void {
     this.process.later(randomInt(this.#world.random, 20, 60), () => {

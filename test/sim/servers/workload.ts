@@ -96,6 +96,8 @@ export class Workload {
         return random.next() < 0.1 ? this.#check() : this.#op();
       });
       client.write({ kind: "multi", ops });
+    } else if (options.isLinearizable === true && dice >= writeShare + syncShare / 4) {
+      client.readFresh(this.#readOf(client));
     } else if (dice < writeShare + syncShare) {
       client.syncAndRead(this.#readOf(client));
     } else {

@@ -24,6 +24,8 @@ export function readFindings(
     tls,
     nowMs: clock.wallMs(),
     openNodes: replica.tree.openNodes,
+    openHeirs: clients.inheritance.openHeirs.look(),
+    votersWithoutInheritance: clients.inheritance.votersWithout,
     ...fileWatch.look(),
     plainLinkCount: gate.plainLinks.length,
     tokenKeysProblem: clients.authenticator.tokens?.keys.problem ?? null,
@@ -32,6 +34,7 @@ export function readFindings(
 
 async function reportSafety({ facts }: CommandContext): Promise<CommandResult<"safety">> {
   await facts.fileWatch.search();
+  await facts.parts?.clients.inheritance.openHeirs.search();
   if (facts.parts !== undefined) return { data: { findings: readFindings(facts, facts.parts) } };
   return { statusCode: 503, data: { error: "The server is still reading its disk" } };
 }

@@ -264,3 +264,24 @@ export const newVoterAhead: Partial<SimOptions> = {
   disk: { syncMinMs: 1, syncMaxMs: 4 },
   faults: { ...noFaults, blackoutInChangeMs: 100, slowDiskFactor: 200, slowsLeaderAfterMs: 10 },
 };
+
+/** Leaders are cut off without noticing it, and their clients go on reading there. */
+export const deposedReaders: Partial<SimOptions> = {
+  ...cutOffLeaders,
+  isLinearizable: true,
+  clients: 6,
+  writeShare: 0.1,
+  syncShare: 0.1,
+  burstMax: 1,
+  syncLimitTicks: 10,
+  sessionTimeoutMs: 4_000,
+  faults: {
+    ...noFaults,
+    leaderBias: 1,
+    partitionEveryMs: 900,
+    partitionMaxMs: 2_500,
+    giveUpChance: 1,
+    // Else all clients gather at the old leader, and nobody writes at the new one.
+    clientResetEveryMs: 100,
+  },
+};

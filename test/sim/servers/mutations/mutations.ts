@@ -2,6 +2,7 @@
 import { handOverMutations } from "./hand-overs.ts";
 import { memberMutations } from "./members.ts";
 import type { Mutation } from "./mutation.ts";
+import { readMutations } from "./reads.ts";
 import { replicationMutations } from "./replication.ts";
 import { runMutations } from "./runs.ts";
 import { sessionMutations } from "./sessions.ts";
@@ -10,6 +11,7 @@ import { storageMutations } from "./storage.ts";
 export const mutations: readonly Mutation[] = [
   ...replicationMutations,
   ...runMutations,
+  ...readMutations,
   ...memberMutations,
   ...handOverMutations,
   ...storageMutations,

@@ -1,0 +1,113 @@
+/** Pulls the changes of a subtree from whichever server has the session. */
+import { pause, systemTimers } from "../../system/index.ts";
+import { CHANGES_OP, CHANGES_PROBE, OpCode, wakePathOf } from "../../wire/index.ts";
+import { readChangesReply, writeChangesRequest } from "../../wire/index.ts";
+import type { ChangeBatch, JuteReader } from "../../wire/index.ts";
+import type { Caller } from "../caller.ts";
+import type { RequestOptions } from "../client-options.ts";
+import { repeatWhilePassing } from "../failure-kind.ts";
+import { readNothing } from "../replies.ts";
+import { ZkError } from "../zk-error.ts";
+
+export const FOLLOW = "follow the changes of";
+/** A server forgets a reader that has not asked for a minute. */
+const SLEEP_MS_MAX = 20_000;
+
+let lastId = 0;
+
+export class ChangeSource {
+  readonly #caller: Caller;
+  readonly #path: string;
+  readonly #options: RequestOptions;
+  readonly #id = (lastId = (lastId + 1) | 0);
+  readonly #stopListening: () => void;
+  #after: bigint;
+  #history: string | null;
+  /** Whether the present server is known to have the request. */
+  #isProbed = false;
+  /** Aborts when there may be more than the last batch had. */
+  #alarm = new AbortController();
+
+  constructor(caller: Caller, path: string, from: Position, options: RequestOptions) {
+    this.#caller = caller;
+    this.#path = path;
+    this.#after = from.after;
+    this.#history = from.history;
+    this.#options = options;
+    this.#stopListening = caller.events.onState(() => {
+      this.#isProbed = false;
+      this.#wake();
+    });
+    options.signal?.addEventListener("abort", this.#wake);
+  }
+
+  /** Returns the next batch, which may be empty. Its paths are the client's. */
+  async pull(): Promise<ChangeBatch> {
+    const batch = await this.patiently(() => this.#ask());
+    this.#after = batch.position;
+    this.#history = batch.history ?? this.#history;
+    const { chroot } = this.#caller;
+    const txns = batch.txns.map((txn) => ({
+      ...txn,
+      changes: txn.changes.map((change) => ({ ...change, path: chroot.toClient(change.path) })),
+    }));
+    return { ...batch, history: this.#history, txns };
+  }
+
+  /** Resolves when there may be more than `batch` had, or after `maxMs`. */
+  async sleepAfter({ isDrained }: ChangeBatch, maxMs = Infinity): Promise<void> {
+    if (isDrained) await pause(systemTimers, Math.min(maxMs, SLEEP_MS_MAX), this.#alarm.signal);
+  }
+
+  /** Repeats a read through outages of any length. */
+  patiently<T>(read: () => Promise<T>): Promise<T> {
+    return repeatWhilePassing(this.#caller.session, { ...this.#options, forMs: Infinity }, read);
+  }
+
+  close(): void {
+    const caller = this.#caller;
+    this.#stopListening();
+    this.#options.signal?.removeEventListener("abort", this.#wake);
+    caller.sweeper.removeWatcher(wakePathOf(this.#id), this.#wake);
+    if (!this.#isProbed) return;
+    const request = { id: this.#id, path: null, after: 0n, history: null };
+    const parts = { op: CHANGES_OP, action: FOLLOW, read: readNothing };
+    caller.call(parts, {}, (writer) => writeChangesRequest(writer, request)).catch(() => undefined);
+  }
+
+  readonly #wake = (): void => this.#alarm.abort(null);
+
+  async #ask(): Promise<ChangeBatch> {
+    const [caller, path] = [this.#caller, this.#path];
+    if (!this.#isProbed) await this.#probe();
+    if (this.#alarm.signal.aborted) this.#alarm = new AbortController();
+    const watch = { kind: "data", path: wakePathOf(this.#id), watcher: this.#wake } as const;
+    const parts = { op: CHANGES_OP, action: FOLLOW, path, watch, read: readChangesReply };
+    const from = { after: this.#after, history: this.#history };
+    const reply = await caller.call(parts, this.#options, (writer) => {
+      writeChangesRequest(writer, { id: this.#id, path: caller.chroot.toServer(path), ...from });
+    });
+    if ("code" in reply) throw ZkError.because(reply.code, FOLLOW, { path, reason: reply.reason });
+    return reply;
+  }
+
+  /** As a sync, it also tells a server that lags from an ensemble that lacks the position. */
+  async #probe(): Promise<void> {
+    const path = this.#path;
+    const read = (reader: JuteReader): string | null => reader.readString();
+    const parts = { op: OpCode.sync, action: FOLLOW, path, read };
+    const answer = await this.#caller.call(parts, this.#options, (writer) => {
+      writer.writeString(CHANGES_PROBE.question);
+    });
+    this.#isProbed = answer === CHANGES_PROBE.answer;
+    if (this.#isProbed) return;
+    const server = this.#caller.server ?? "the server";
+    const reason = `${server} is ZooKeeper, or Ensemble up to 0.2.0, and does not send changes`;
+    throw ZkError.because("unimplemented", FOLLOW, { path, reason });
+  }
+}
+
+interface Position {
+  readonly after: bigint;
+  readonly history: string | null;
+}

@@ -1,0 +1,135 @@
+/** The loop of `client.changes`, and the snapshot that it may begin with. */
+import { FROM_NOW, isZooKeeperPath, joinPath } from "../../wire/index.ts";
+import type { Change } from "../../wire/index.ts";
+import { changesRules } from "../argument-rules.ts";
+import { checkOptions } from "../arguments.ts";
+import type { Caller } from "../caller.ts";
+import type { ChangesOptions, RequestOptions } from "../client-options.ts";
+import type { AclAndStat, ChildrenAndStat, DataAndStat } from "../replies.ts";
+import { checkPath } from "../transaction.ts";
+import { walkSubtree } from "../walk-subtree.ts";
+import { hasCode } from "../zk-error.ts";
+import { ChangeSource, FOLLOW } from "./change-source.ts";
+
+/** The changes that one transaction has made in a subtree. */
+export interface ChangeSet {
+  /** Give it as `after` to go on from here. */
+  readonly zxid: bigint;
+  /** The identity of the ensemble's history; null until an Ensemble server has led. */
+  readonly history: string | null;
+  /** By the leader's clock, in ms since 1970. It is 0 for a snapshot and for `progressMs`. */
+  readonly timeMs: number;
+  /** Whether it creates the whole subtree as it was at `zxid`, parents first. */
+  readonly isSnapshot: boolean;
+  readonly changes: readonly Change[];
+}
+
+interface ReadingClient {
+  getData(path: string, options: RequestOptions): Promise<DataAndStat>;
+  getAcl(path: string, options: RequestOptions): Promise<AclAndStat>;
+  getChildren(path: string, options: RequestOptions): Promise<ChildrenAndStat>;
+}
+
+/** A subtree, and what it is read with. */
+interface Reading {
+  readonly client: ReadingClient;
+  readonly caller: Caller;
+  readonly path: string;
+}
+
+type Nodes = Map<string, Extract<Change, { type: "create" }>>;
+
+/** @throws ZkError `badArguments`, at once. */
+export function followChanges(
+  reading: Reading,
+  options: ChangesOptions,
+): AsyncGenerator<ChangeSet, void, undefined> {
+  checkPath(FOLLOW, reading.path);
+  checkOptions(FOLLOW, options, changesRules, reading.path);
+  return changeSets(reading, options);
+}
+
+async function* changeSets(
+  reading: Reading,
+  { after, history = null, progressMs, signal }: ChangesOptions,
+): AsyncGenerator<ChangeSet, void, undefined> {
+  const options = signal === undefined ? {} : { signal };
+  const from = { after: after ?? FROM_NOW, history };
+  const source = new ChangeSource(reading.caller, reading.path, from, options);
+  try {
+    if (after === undefined) yield await readSnapshot(reading, source, options);
+    for (let [toldZxid, toldAtMs] = [-1n, -Infinity]; ;) {
+      const batch = await source.pull();
+      const common = { history: batch.history, isSnapshot: false };
+      for (const txn of batch.txns) {
+        signal?.throwIfAborted();
+        toldZxid = txn.zxid;
+        yield { ...txn, ...common };
+      }
+      const isDue = performance.now() - toldAtMs >= (progressMs ?? NaN);
+      if (isDue && batch.position > toldZxid) {
+        [toldZxid, toldAtMs] = [batch.position, performance.now()];
+        yield { zxid: batch.position, timeMs: 0, changes: [], ...common };
+      }
+      await source.sleepAfter(batch, progressMs);
+    }
+  } catch (error) {
+    signal?.throwIfAborted();
+    if (!hasCode(error, "clientClosed")) throw error;
+  } finally {
+    source.close();
+  }
+}
+
+/**
+ * Reads the subtree while it changes, and then replays the changes of that time over it, as a
+ * server does with its own snapshots. A node that they do not touch was the same throughout.
+ */
+async function readSnapshot(
+  reading: Reading,
+  source: ChangeSource,
+  options: RequestOptions,
+): Promise<ChangeSet> {
+  await source.pull();
+  const nodes: Nodes = new Map();
+  const visit = (path: string): Promise<string[]> =>
+    source.patiently(() => readNode({ ...reading, path }, nodes, options));
+  await Array.fromAsync(walkSubtree([reading.path], visit), () => null);
+  const endZxid = reading.caller.session.lastZxidSeen;
+  for (;;) {
+    const batch = await source.pull();
+    for (const { changes } of batch.txns) for (const change of changes) replay(change, nodes);
+    if (batch.position >= endZxid) {
+      const changes = [...nodes.values()].sort((one, other) => (one.path < other.path ? -1 : 1));
+      return { zxid: batch.position, history: batch.history, timeMs: 0, isSnapshot: true, changes };
+    }
+    await source.sleepAfter(batch);
+  }
+}
+
+/** Returns the paths of its children. */
+async function readNode(
+  { client, caller, path }: Reading,
+  nodes: Nodes,
+  options: RequestOptions,
+): Promise<string[]> {
+  if (isZooKeeperPath(caller.chroot.toServer(path))) return [];
+  try {
+    const reads = [client.getData(path, options), client.getAcl(path, options)] as const;
+    const [{ data, stat }, { acl }] = await Promise.all(reads);
+    const { version, ephemeralOwner } = stat;
+    nodes.set(path, { type: "create", path, data, version, acl, ephemeralOwner });
+    if (stat.numChildren === 0) return [];
+    return (await client.getChildren(path, options)).children.map((name) => joinPath(path, name));
+  } catch (error) {
+    if (hasCode(error, "noNode", "noAuth")) return [];
+    throw error;
+  }
+}
+
+function replay(change: Change, nodes: Nodes): void {
+  const node = nodes.get(change.path);
+  if (change.type === "create") nodes.set(change.path, change);
+  else if (change.type === "delete") nodes.delete(change.path);
+  else if (node !== undefined) nodes.set(change.path, { ...node, ...change, type: "create" });
+}

@@ -1,0 +1,196 @@
+/**
+ * The readers of changes on one server (decision 0034). A reader names its position in each pull,
+ * so the server may forget it at any time. That bounds the memory, whatever readers do.
+ */
+import type { ServerConfig } from "../../../config/index.ts";
+import { FROM_NOW, formatHex, isInSubtree, isValidPath } from "../../../wire/index.ts";
+import { isZooKeeperPath, zxidCounter, zxidEpoch } from "../../../wire/index.ts";
+import type { ChangeBatch, ChangedTxn, ChangesRefusal } from "../../../wire/index.ts";
+import type { ChangesRequest, TxnView } from "../../../wire/index.ts";
+import type { Replica } from "../../replica/replica.ts";
+import { FeedAccess } from "../feed-access.ts";
+import { Audience, notInHistory } from "./audience.ts";
+import { CatchUp } from "./catch-up.ts";
+import { ChangeReader, type ChangesClient, type Queues } from "./change-reader.ts";
+
+const QUEUES_BYTES_MAX = 32 * 1024 * 1024;
+/** A batch ends with the transaction that exceeds this. */
+const BATCH_BYTES = 256 * 1024;
+const PATH_LENGTH_MAX = 4096;
+/** A reader that waits asks again three times as often. */
+const IDLE_MS_MAX = 60_000;
+const SWEEP_MS = 5000;
+
+export class ChangeReaders {
+  readonly #replica: Replica;
+  readonly #config: ServerConfig;
+  readonly #byClient = new Map<ChangesClient, Map<number, ChangeReader>>();
+  readonly #all = new Set<ChangeReader>();
+  readonly #queues: Queues = { bytes: 0, holders: new Set() };
+  /** The readers that get each transaction when it is applied. */
+  readonly #live = new Audience(0n);
+  readonly #behind: CatchUp;
+  #snapshotCount = 0;
+  #sweepAtMs = 0;
+
+  constructor(replica: Replica, config: ServerConfig) {
+    this.#replica = replica;
+    this.#config = config;
+    this.#behind = new CatchUp(replica, (reader) => this.#goLive(reader));
+  }
+
+  pull(client: ChangesClient, request: ChangesRequest): ChangeBatch | ChangesRefusal {
+    const { id, path, after } = request;
+    const known = this.#byClient.get(client)?.get(id);
+    // An event for this reader would land inside the reply.
+    if (known !== undefined) known.isAsleep = false;
+    const goesOn = known?.path === path && known.toldZxid === after;
+    if (known !== undefined && !goesOn) this.#forget(known);
+    if (path === null) return { history: null, position: after, isDrained: true, txns: [] };
+    const access = new FeedAccess(client.authInfo, this.#config.skipAcl);
+    const refusal = this.#refusalOf({ ...request, path }, access, !goesOn);
+    if (refusal !== undefined) return refusal;
+    return this.#nextBatch(goesOn ? known : this.#begin(client, { ...request, path }), access);
+  }
+
+  applied(txn: TxnView): void {
+    this.#behind.applied(txn);
+    if (this.#live.readers.size === 0) return;
+    this.#live.offer(txn);
+    this.#live.dismissFull();
+    this.#makeRoom();
+  }
+
+  flush(nowMs: number): void {
+    this.#behind.flush(nowMs);
+    if (this.#all.size === 0) return;
+    this.#makeRoom();
+    // After a restart the log begins at the newest snapshot. So nobody may sleep before that point.
+    if (this.#snapshotCount !== this.#replica.snapshotCount) {
+      this.#snapshotCount = this.#replica.snapshotCount;
+      for (const reader of this.#all) reader.wake();
+    }
+    if (nowMs < this.#sweepAtMs) return;
+    this.#sweepAtMs = nowMs + SWEEP_MS;
+    for (const reader of this.#all) {
+      if (nowMs - reader.pulledAtMs > IDLE_MS_MAX) this.#forget(reader);
+    }
+  }
+
+  closed(client: ChangesClient): void {
+    for (const reader of this.#byClient.get(client)?.values() ?? []) this.#forget(reader);
+  }
+
+  /** Call when the server stops serving. What it applies then is not offered to anybody. */
+  reset(): void {
+    for (const reader of this.#all) this.#forget(reader);
+    this.#behind.reset();
+  }
+
+  #refusalOf(request: Wanted, access: FeedAccess, isNew: boolean): ChangesRefusal | undefined {
+    const { path, after, history } = request;
+    const { tree, peer, isServing } = this.#replica;
+    const max = this.#config.live.changeReadersMax;
+    if (!isServing) return { code: "throttledOp", reason: "the server has no quorum" };
+    if (max === 0 || (isNew && this.#all.size >= max)) {
+      const reason = `the server takes ${max} readers of changes (ensemble.maxChangeReaders)`;
+      return { code: max === 0 ? "unimplemented" : "quotaExceeded", reason };
+    }
+    if (!isValidPath(path) || isZooKeeperPath(path) || path.length > PATH_LENGTH_MAX) {
+      const reason = `expected a path outside /zookeeper, of at most ${PATH_LENGTH_MAX} characters`;
+      return { code: "badArguments", reason };
+    }
+    const node = tree.getNode(path);
+    if (node !== undefined && !access.mayRead(tree.aclOf(node))) {
+      return { code: "noAuth", reason: "this client may not read it" };
+    }
+    if (history !== null && history !== (peer.historyId ?? history)) {
+      const reason = `the ensemble has the history ${peer.historyId ?? ""}, not ${history}`;
+      return { code: "otherHistory", reason: `${reason}: it was restored, or is another one` };
+    }
+    // A zxid with counter 0 stands for the start of its epoch.
+    const isStart = zxidCounter(after) === 0 && zxidEpoch(after) <= peer.currentEpoch;
+    return after > tree.lastProcessedZxid && !isStart ? notInHistory(after) : undefined;
+  }
+
+  #begin(client: ChangesClient, request: Wanted): ChangeReader {
+    const after = request.after === FROM_NOW ? this.#replica.tree.lastProcessedZxid : request.after;
+    const reader = new ChangeReader(client, request, after, this.#queues);
+    const others = this.#byClient.get(client) ?? new Map<number, ChangeReader>();
+    this.#byClient.set(client, others.set(reader.id, reader));
+    this.#all.add(reader);
+    return reader;
+  }
+
+  #nextBatch(reader: ChangeReader, access: FeedAccess): ChangeBatch | ChangesRefusal {
+    const { tree, peer, turns } = this.#replica;
+    const first = reader.peek();
+    const isKnown = first === undefined || access.canTellFrom(first.zxid, reader.path, tree);
+    const refusal = isKnown ? reader.refusal : forgottenAcls(reader.toldZxid);
+    if (refusal !== undefined && (first === undefined || !isKnown)) {
+      this.#forget(reader);
+      return refusal;
+    }
+    const txns = this.#take(reader, access);
+    if (reader.source === undefined && reader.refusal === undefined && !reader.isFull) {
+      if (reader.position >= tree.lastProcessedZxid) this.#goLive(reader);
+      else this.#behind.add(reader);
+    }
+    const isEmpty = reader.peek() === undefined;
+    if (isEmpty) reader.toldZxid = reader.position;
+    reader.isAsleep = isEmpty && reader.refusal === undefined;
+    reader.pulledAtMs = turns.nowMs();
+    return { history: peer.historyId, position: reader.toldZxid, isDrained: reader.isAsleep, txns };
+  }
+
+  #take(reader: ChangeReader, access: FeedAccess): ChangedTxn[] {
+    const { path: top } = reader;
+    const txns: ChangedTxn[] = [];
+    for (let bytes = 0; bytes < BATCH_BYTES;) {
+      const txn = reader.shift();
+      if (txn === undefined) break;
+      const { zxid, timeMs } = txn;
+      const changes = txn.changes
+        .filter(({ path }) => isInSubtree(path, top))
+        .flatMap((change) => access.shown(change, zxid, top, this.#replica.tree) ?? []);
+      if (changes.length > 0) txns.push({ zxid, timeMs, changes });
+      reader.toldZxid = zxid;
+      bytes += txn.bytes;
+    }
+    // It goes to the end of the line for `#makeRoom`.
+    if (this.#queues.holders.delete(reader)) this.#queues.holders.add(reader);
+    return txns;
+  }
+
+  #goLive(reader: ChangeReader): void {
+    this.#live.position = this.#replica.tree.lastProcessedZxid;
+    this.#live.add(reader);
+    // It learns how far it has come.
+    reader.wake();
+  }
+
+  #makeRoom(): void {
+    for (const reader of this.#queues.holders) {
+      if (this.#queues.bytes <= QUEUES_BYTES_MAX) return;
+      this.#forget(reader);
+    }
+  }
+
+  /** Its next pull makes another one. */
+  #forget(reader: ChangeReader): void {
+    const others = this.#byClient.get(reader.client);
+    others?.delete(reader.id);
+    if (others?.size === 0) this.#byClient.delete(reader.client);
+    this.#all.delete(reader);
+    reader.leaveSource();
+    while (reader.peek() !== undefined) reader.shift();
+    reader.wake();
+  }
+}
+
+type Wanted = ChangesRequest & { readonly path: string };
+
+function forgottenAcls(zxid: bigint): ChangesRefusal {
+  const reason = `this server has forgotten who could read the changes after ${formatHex(zxid)}`;
+  return { code: "tooOld", reason };
+}

@@ -1,0 +1,102 @@
+/**
+ * Finds the gaps of `ensemble.acl.inherit`: nodes that are open although they should inherit, and
+ * voters that would not apply the rule as leaders. Each voter tells the leader a checksum of its
+ * paths, and the leader tells all of them to its learners.
+ */
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { crc32 } from "node:zlib";
+import type { Clock } from "../../base/index.ts";
+import type { LiveSettings } from "../../config/index.ts";
+import { publicPerms, type DataTree } from "../../tree/index.ts";
+import { Perms, isInSubtree, isZooKeeperPath } from "../../wire/index.ts";
+import type { Peer } from "../../zab/index.ts";
+import { PingFigure, takeFigure, withFigure } from "../sessions/ping-figures.ts";
+import { RepeatedSearch } from "./repeated-search.ts";
+
+const FRESH_MS = 60_000;
+const NODES_PER_TURN = 5000;
+const NAMED_MAX = 5;
+
+/** The open nodes at and below the paths of the setting. */
+export class OpenHeirs {
+  count = 0;
+  /** The first few. */
+  readonly paths: string[] = [];
+  readonly #tops: readonly string[];
+
+  constructor(tops: readonly string[]) {
+    this.#tops = tops;
+  }
+
+  /** Takes any node, with the permissions that everybody has on it. */
+  note(path: string, perms: number): void {
+    if (perms !== Perms.all || isZooKeeperPath(path)) return;
+    if (!this.#tops.some((top) => isInSubtree(path, top))) return;
+    if (this.count++ < NAMED_MAX) this.paths.push(path);
+  }
+}
+
+interface Replica {
+  readonly peer: Peer;
+  readonly tree: DataTree;
+}
+
+export class Inheritance {
+  readonly openHeirs: RepeatedSearch<OpenHeirs>;
+  readonly #replica: Replica;
+  readonly #sid: bigint;
+  readonly #live: LiveSettings;
+
+  constructor(replica: Replica, sid: bigint, live: LiveSettings, clock: Clock) {
+    this.#replica = replica;
+    this.#sid = sid;
+    this.#live = live;
+    this.openHeirs = new RepeatedSearch(new OpenHeirs([]), () => this.#walk(), clock, FRESH_MS);
+  }
+
+  /** The other voters that are not known to have this server's paths; none if it has no paths. */
+  get votersWithout(): bigint[] {
+    const { peer } = this.#replica;
+    const [own, told] = [this.#checksum, new Map(peer.told.inheritance)];
+    if (own === 0 || !peer.isServing) return [];
+    return peer.membership.voters.filter((sid) => sid !== this.#sid && told.get(sid) !== own);
+  }
+
+  /** Returns a learner's list of active sessions with its checksum before it. */
+  addTo(report: Buffer): Buffer {
+    // A follower that passes on an observer's figure would seem to have the key itself.
+    const checksum = this.#replica.peer.role === "following" ? this.#checksum : 0;
+    return withFigure(PingFigure.inheritance, checksum, report);
+  }
+
+  /** Notes the checksum in a learner's list, and returns the list without it. */
+  takeFrom(sid: bigint, report: Buffer): Buffer {
+    const { peer } = this.#replica;
+    const [checksum, rest] = takeFigure(PingFigure.inheritance, report);
+    if (peer.role !== "leading") return rest;
+    const all = new Map(peer.told.inheritance).set(sid, checksum).set(this.#sid, this.#checksum);
+    const told = [...all].filter(([, figure]) => figure !== 0);
+    peer.told.inheritance = told.length === 0 ? undefined : told;
+    return rest;
+  }
+
+  /** 0 without paths. */
+  get #checksum(): number {
+    const paths = this.#live.inheritingPaths;
+    return paths.length === 0 ? 0 : crc32(paths.join()) | 1;
+  }
+
+  async #walk(): Promise<OpenHeirs> {
+    const [{ tree }, tops] = [this.#replica, this.#live.inheritingPaths];
+    const found = new OpenHeirs(tops);
+    let visited = 0;
+    for (const top of tops) {
+      for (const node of tree.table.walk(top)) {
+        const perms = publicPerms(tree.aclOf(node));
+        if (perms === Perms.all) found.note(node.path || "/", perms);
+        if (++visited % NODES_PER_TURN === 0) await nextTurn();
+      }
+    }
+    return found;
+  }
+}

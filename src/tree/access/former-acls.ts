@@ -1,0 +1,123 @@
+/**
+ * The ACLs that nodes have had before their ACL was set or they were deleted. They tell who could
+ * read a change when it was made. The memory is bounded: of older entries only the ACL is kept, for
+ * each subtree of the root, and in the end nothing.
+ */
+import { Fifo, assertDefined } from "../../base/index.ts";
+import type { Acl } from "../../wire/index.ts";
+import { aclFootprint } from "../nodes/footprint.ts";
+
+const ENTRIES_BYTES_MAX = 4 * 1024 * 1024;
+const SUMMARY_BYTES_MAX = 1024 * 1024;
+/** An entry besides its path and its ACL. */
+const ENTRY_BYTES = 200;
+
+export interface FormerAcl {
+  readonly path: string;
+  /** Tells the nodes of one path apart. */
+  readonly czxid: bigint;
+  readonly acl: readonly Acl[];
+  /** The ACL was in force for the transactions before this one. */
+  readonly untilZxid: bigint;
+  /** Whether the node was deleted with it. */
+  readonly isLast: boolean;
+}
+
+/** Null stands for an ACL that was never seen. */
+type AnyAcl = readonly Acl[] | null;
+
+export class FormerAcls {
+  /** Of the time before this transaction, nothing is known. */
+  knownFromZxid = 0n;
+  readonly #entries = new Fifo<FormerAcl>();
+  readonly #byPath = new Map<string, FormerAcl[]>();
+  /** `untilZxid` by the name of the subtree, and by the ACL. */
+  readonly #summary = new Map<string, Map<AnyAcl, bigint>>();
+  /** Most entries share their ACL with others. */
+  readonly #uses = new Map<readonly Acl[], number>();
+  #entriesBytes = 0;
+  #summaryBytes = 0;
+
+  add(entry: FormerAcl): void {
+    this.#count(entry, 1);
+    this.#entries.push(entry);
+    const ofPath = this.#byPath.get(entry.path);
+    if (ofPath === undefined) this.#byPath.set(entry.path, [entry]);
+    else ofPath.push(entry);
+    while (this.#entriesBytes > ENTRIES_BYTES_MAX) this.#forgetOldest();
+  }
+
+  /** Notes that some node at `path` or near it had `acl`. */
+  summarise(path: string, acl: AnyAcl, untilZxid: bigint): void {
+    const top = topOf(path);
+    const acls = this.#summary.get(top) ?? new Map<AnyAcl, bigint>();
+    const before = acls.get(acl);
+    if (before === undefined) this.#summaryBytes += top.length + aclFootprint(acl ?? []);
+    if (untilZxid > (before ?? -1n)) this.#summary.set(top, acls.set(acl, untilZxid));
+    if (this.#summaryBytes <= SUMMARY_BYTES_MAX) return;
+    for (const zxids of this.#summary.values()) {
+      for (const zxid of zxids.values()) if (zxid > this.knownFromZxid) this.knownFromZxid = zxid;
+    }
+    this.#summary.clear();
+    this.#summaryBytes = 0;
+  }
+
+  /**
+   * Returns what is known of the node that transaction `zxid` has changed at `path`: its ACL at
+   * that time, and its last one. An ACL that it still has, or that was always open, is missing.
+   */
+  of(path: string, zxid: bigint): (readonly Acl[])[] {
+    const entries = this.#byPath.get(path) ?? [];
+    const end = firstWith(entries, ({ czxid }) => czxid > zxid);
+    const found: FormerAcl[] = [];
+    // A multi may delete several nodes of one path, and create one more.
+    for (let at = firstWith(entries, ({ untilZxid }) => untilZxid > zxid); at < end; at++) {
+      found.push(entries[at]!);
+      if (!entries[at]!.isLast) break;
+    }
+    if (found.length > 0 && entries[end - 1]!.isLast) found.push(entries[end - 1]!);
+    return found.map(({ acl }) => acl);
+  }
+
+  /** Returns the ACLs that `of` may miss for nodes at or below `path`, from `zxid` on. */
+  missedFrom(path: string, zxid: bigint): AnyAcl[] {
+    if (zxid < this.knownFromZxid) return [null];
+    const subtrees = path === "/" ? [...this.#summary.values()] : [this.#summary.get(topOf(path))];
+    return subtrees
+      .flatMap((acls) => [...(acls ?? [])])
+      .flatMap(([acl, untilZxid]) => (untilZxid > zxid ? [acl] : []));
+  }
+
+  #count({ path, acl }: FormerAcl, change: 1 | -1): void {
+    const before = this.#uses.get(acl) ?? 0;
+    const isOnly = before === 0 || before + change === 0;
+    this.#entriesBytes += change * (ENTRY_BYTES + path.length + (isOnly ? aclFootprint(acl) : 0));
+    if (before + change === 0) this.#uses.delete(acl);
+    else this.#uses.set(acl, before + change);
+  }
+
+  #forgetOldest(): void {
+    const oldest = assertDefined(this.#entries.shift(), "the bytes belong to entries");
+    this.#count(oldest, -1);
+    const ofPath = this.#byPath.get(oldest.path) ?? [];
+    if (ofPath.length === 1) this.#byPath.delete(oldest.path);
+    else ofPath.shift();
+    this.summarise(oldest.path, oldest.acl, oldest.untilZxid);
+  }
+}
+
+function topOf(path: string): string {
+  const end = path.indexOf("/", 1);
+  return end < 0 ? path : path.slice(0, end);
+}
+
+/** Returns the index of the first entry that passes a test which all later ones pass, too. */
+function firstWith(entries: readonly FormerAcl[], passes: (entry: FormerAcl) => boolean): number {
+  let [low, high] = [0, entries.length];
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if (passes(entries[middle]!)) high = middle;
+    else low = middle + 1;
+  }
+  return low;
+}

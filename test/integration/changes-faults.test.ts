@@ -1,0 +1,81 @@
+/** `client.changes` while servers fail. */
+import { expect, onTestFinished, test } from "vitest";
+import { ZkError, connect, type ChangeSet } from "../../src/index.ts";
+import { restartLeader } from "../support/ensemble/mistakes.ts";
+import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
+import { eventually } from "../support/eventually.ts";
+
+async function start(count: number, settings = {}) {
+  const ensemble = await TestEnsemble.start(count, settings);
+  onTestFinished(() => ensemble.dispose());
+  const client = await connect(ensemble.connectString());
+  onTestFinished(() => client.close());
+  return { ensemble, client };
+}
+
+test("no change is lost or doubled through killed leaders and a roll", async () => {
+  // Each reader stays with its server, which catches up by the log, and then feeds from it.
+  const { ensemble, client } = await start(3, { commitLogCount: 5, snapshotSizeFactor: 0 });
+  await client.transaction().create("/app").create("/app/a").create("/app/b").commit();
+  const after = client.lastZxidSeen;
+  const readers = await Promise.all(
+    ensemble.ids.map((id) => connect(ensemble.connectString([id]), { followMembers: false })),
+  );
+  for (const reader of readers) onTestFinished(() => reader.close());
+  const seen = readers.map(() => [] as ChangeSet[]);
+  const reading = readers.map(async (reader, at) => {
+    for await (const set of reader.changes("/app", { after })) seen[at]!.push(set);
+  });
+  let isDone = false;
+  const writing = Array.from({ length: 4 }, async () => {
+    while (!isDone && !client.hasEnded) {
+      const both = client.transaction().setData("/app/a", "x").setData("/app/b", "x");
+      await both.commit().catch((error: unknown) => expect(error).toBeInstanceOf(ZkError));
+    }
+  });
+  const progress = async () => {
+    const goal = Math.max(...seen.map(({ length }) => length)) + 50;
+    await eventually("all go on", () => seen.every(({ length }) => length > goal), 60_000);
+  };
+  for (let round = 0; round < 2; round++) {
+    await progress();
+    const leader = await ensemble.whenLed();
+    await ensemble.kill(leader);
+    await ensemble.start("ensemble", leader);
+  }
+  for (let round = 0; round < 3; round++) {
+    await progress();
+    await restartLeader(ensemble, ensemble.ids);
+  }
+  isDone = true;
+  await Promise.all(writing);
+  const { version } = (await client.exists("/app/a", { linearizable: true }))!;
+  await eventually("all have all", () => seen.every(({ length }) => length >= version), 60_000);
+  await Promise.all(readers.map((reader) => reader.close()));
+  await Promise.all(reading);
+  const versions = seen[0]!.map(({ changes }) =>
+    changes.map((one) => "version" in one && one.version).join(),
+  );
+  expect(versions).toEqual(Array.from({ length: version }, (_, at) => `${at + 1},${at + 1}`));
+  for (const other of seen)
+    expect(other.map(({ zxid }) => zxid)).toEqual(seen[0]!.map(({ zxid }) => zxid));
+}, 240_000);
+
+test("after a restart, a quiet reader goes on, and one from before the snapshot is told", async () => {
+  const { ensemble, client } = await start(1, { snapCount: 100 });
+  await client.create("/quiet");
+  const after = client.lastZxidSeen;
+  const loop = client.changes("/quiet", { after });
+  const next = loop.next();
+  await client.create("/loud");
+  for (let count = 0; count < 400; count++) await client.setData("/loud", "x");
+  await ensemble.stop();
+  await ensemble.start("ensemble");
+  await client.sync();
+  await client.setData("/quiet", "now");
+  expect((await next).value?.changes).toMatchObject([{ type: "setData", version: 1 }]);
+  await expect(client.changes("/quiet", { after }).next()).rejects.toMatchObject({
+    code: "tooOld",
+    message: expect.stringMatching(/changes after 0x\w+ are gone/u),
+  });
+});
