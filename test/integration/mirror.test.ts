@@ -244,3 +244,39 @@ describe("refusals", () => {
     expect(await west.nodes()).toEqual({ ...nodes, "/app/c": "allowed" });
   });
 });
+
+test("between Ensemble servers, no multi is split and no value goes back", async () => {
+  await east.create({ "/app/x": "0", "/app/y": "0", "/app/y/job-0": "" });
+  const mirror = startMirror(east, west, { rescanMs: 100 });
+  await mirror.reaches("following");
+  await west.client.sync();
+  const seen = west.client.changes("/app", { after: west.client.lastZxidSeen });
+  const LAST = 1500;
+  for (let count = 1; count <= LAST; count += 10) {
+    const writes = Array.from({ length: 10 }, (_, at) => count + at).map((value) =>
+      east.client
+        .transaction()
+        .setData("/app/x", `${value}`)
+        .delete(`/app/y/job-${value - 1}`)
+        .delete("/app/y")
+        .create("/app/y", `${value}`, {
+          acl: value % 2 === 0 ? openAcl : [{ ...openAcl[0]!, perms: Perms.all - Perms.write }],
+        })
+        .create(`/app/y/job-${value}`)
+        .commit(),
+    );
+    await Promise.all(writes);
+  }
+  let before = 0;
+  for await (const { changes } of seen) {
+    const written = changes.flatMap((one) =>
+      "data" in one ? `${one.path}=${String(one.data)}` : [],
+    );
+    const value = Number(/\d+$/u.exec(written[0] ?? "")?.[0]);
+    expect(written).toEqual([`/app/x=${value}`, `/app/y=${value}`, `/app/y/job-${value}=`]);
+    expect(value).toBeGreaterThan(before);
+    if ((before = value) === LAST) break;
+  }
+  expect(await west.nodes()).toEqual(await east.nodes());
+  expect(mirror.problems()).toEqual([]);
+});

@@ -33,9 +33,26 @@ export interface CopierParts {
   readonly ending: AbortController;
 }
 
+/** What the replay has done at a place since a visit to it began. */
+interface Visit {
+  replay: "none" | "begun" | "done";
+}
+
 export class Copier {
+  /**
+   * Set while a replay runs. It resolves when the replay has passed all that was read so far, so
+   * that the copier never writes a part of a transaction ahead of it.
+   */
+  awaitReplay: (() => Promise<void>) | undefined;
+  readonly #visits = new Map<string, Visit>();
+  /** Places whose copy may have the wrong ACL, each with a token of the latest reason. */
+  readonly #doubted = new Map<string, object>();
   readonly #parts: CopierParts;
-  readonly #backlog = this.#backlogOf((place) => this.#visit(place));
+  readonly #backlog = this.#backlogOf((place) => {
+    const visit: Visit = { replay: "none" };
+    this.#visits.set(place, visit);
+    return this.#visit(place, visit).finally(() => this.#visits.delete(place));
+  });
   /** Places whose next visit leads to everything below them. */
   readonly #deep = new Set([""]);
   /** Places that could not be created, by the parent that they wait for. */
@@ -47,8 +64,25 @@ export class Copier {
     for (const place of ["", ...parts.status.troubledPlaces()]) this.add(place);
   }
 
-  add(place: string): void {
-    if (this.#parts.reader.covers(place)) this.#backlog.add(place, false);
+  /** @param isDoubted whether the replay must leave the place alone until it is visited. */
+  add(place: string, isDoubted = false): void {
+    if (!this.#parts.reader.covers(place)) return;
+    if (isDoubted) this.#doubted.set(place, {});
+    this.#backlog.add(place, false);
+  }
+
+  doubts(place: string): boolean {
+    return this.#doubted.has(place);
+  }
+
+  replaying(place: string): void {
+    const visit = this.#visits.get(place);
+    if (visit?.replay === "none") visit.replay = "begun";
+  }
+
+  replayed(place: string): void {
+    const visit = this.#visits.get(place);
+    if (visit !== undefined) visit.replay = "done";
   }
 
   /** Resolves when all places that were added before the call are dealt with. */
@@ -67,7 +101,7 @@ export class Copier {
         this.add(place);
         return [];
       }
-      const { step, conflict } = this.#plan(place, pair);
+      const { step, conflict } = this.plan(place, pair);
       if (step !== undefined || conflict !== undefined) this.add(place);
       return pair.copy === null ? [] : reader.children(place, pair);
     });
@@ -87,34 +121,46 @@ export class Copier {
     });
   }
 
-  async #visit(place: string): Promise<string[]> {
+  async #visit(place: string, visit: Visit): Promise<string[]> {
     const { reader } = this.#parts;
     const isDeep = this.#deep.delete(place);
     const orphans = this.#orphans.get(place) ?? [];
     this.#orphans.delete(place);
+    const doubt = this.#doubted.get(place);
     const pair = await reader.read(place);
     if (typeof pair === "string") {
       this.#report(place, "unreadable", pair);
       return [];
     }
-    const { next, hasCopy } = await this.#follow(place, pair);
+    const { step, conflict } = this.plan(place, pair);
+    if (step !== undefined || conflict !== undefined) await this.awaitReplay?.();
+    const { next, hasCopy } =
+      visit.replay === "done"
+        ? { next: [], hasCopy: true }
+        : await this.#follow(place, pair, visit);
+    const isSettled = !next.includes(place) && this.#doubted.get(place) === doubt;
+    if (isSettled) this.#doubted.delete(place);
     if (!hasCopy) return next;
     const children = isDeep || pair.copy === null ? await reader.children(place, pair) : [];
     for (const child of children) this.#deep.add(child);
     return [...next, ...orphans, ...children];
   }
 
-  #plan(place: string, pair: Pair): Plan {
+  plan(place: string, pair: Pair): Plan {
     const { target, onConflict } = this.#parts.options;
     if (place === "" && pair.original === null) throw new Interruption("The source is gone");
     return pathAt(target.root, place) === "/" ? {} : planStep(pair, onConflict);
   }
 
   /** Follows the plan for a place. Returns the places to visit because of it. */
-  async #follow(place: string, pair: Pair): Promise<{ next: string[]; hasCopy: boolean }> {
+  async #follow(
+    place: string,
+    pair: Pair,
+    visit: Visit,
+  ): Promise<{ next: string[]; hasCopy: boolean }> {
     const { writer, status, options } = this.#parts;
     const { original, copy, receipt } = pair;
-    const { step, conflict } = this.#plan(place, pair);
+    const { step, conflict } = this.plan(place, pair);
     if (step !== undefined) {
       try {
         await writer.carryOut(place, step, receipt !== null);
@@ -122,6 +168,8 @@ export class Copier {
         return { next: this.#afterFailure(place, step, error), hasCopy: copy !== null };
       }
       status.wrote(step.type, pathAt(options.target.root, place), conflict);
+      // The replay may have looked at the target before this write.
+      if (visit.replay !== "none") this.add(place);
     } else if (conflict !== undefined) {
       this.#report(place, "conflict", conflict);
       return { next: [], hasCopy: true };
@@ -156,6 +204,7 @@ export class Copier {
     // After the end of the run, a late read may see the writes of another process.
     ending.signal.throwIfAborted();
     const path = pathAt(options.target.root, place);
+    this.#doubted.set(place, {});
     status.found(place, { kind, path, reason });
     if (kind === "conflict" && options.onConflict === "fail") {
       throw new MirrorError("conflict", `Conflict at '${path}' of the target: ${reason}`);

@@ -1,9 +1,10 @@
 /**
  * A run is the work of one process over one pair of connections: check both sides, get the lock,
- * compare everything, and follow the events. Whatever may hide an event ends the run.
+ * compare everything, and follow the changes. Whatever may hide an event ends the run.
  */
 import { setMaxListeners } from "node:events";
-import { hasCode, type Watcher } from "../../client/index.ts";
+import { messageOf } from "../../base/index.ts";
+import { hasCode, type ChangeSet, type Watcher } from "../../client/index.ts";
 import { Lock, pauseBeforeRetry, unlessAborted, type Hold } from "../../recipes/index.ts";
 import { parentPath } from "../../wire/index.ts";
 import { placeIn } from "../subtree-format.ts";
@@ -14,6 +15,7 @@ import type { MirrorStatus } from "./mirror-status.ts";
 import { checkOrigin, readOrigin } from "./origin.ts";
 import { PairReader } from "./pair-reader.ts";
 import { ensurePath, prepareTarget } from "./prepare-target.ts";
+import { Replay } from "./replay.ts";
 import type { StoredState } from "./stored-state.ts";
 import { TargetWriter } from "./target-writer.ts";
 
@@ -60,10 +62,13 @@ export class MirrorRun {
     const writer = new TargetWriter(state, target.root, fence);
     // The copier begins with all places, so it needs no earlier events.
     let copier: Copier | null = null;
+    const changes = options.isOnce ? null : await this.#openChanges();
     const [progress] = await Promise.all([
       state.read("progress"),
       ensurePath(target.client, parentPath(target.root)),
-      this.#watch("source", (place) => copier?.add(place)),
+      this.#watch("source", (place) => {
+        if (changes === null) copier?.add(place);
+      }),
       this.#watch("target", (place) => {
         if (!writer.takeEcho(place)) copier?.add(place);
       }),
@@ -72,19 +77,62 @@ export class MirrorRun {
     ending.signal.throwIfAborted();
     status.tookOver(progress.value);
     const reader = new PairReader(this.#sides, state, options);
-    copier = new Copier({ reader, writer, status, options, ending });
-    await this.#keepUp(copier, state, writer);
+    const parts = { reader, writer, status, options, ending };
+    copier = new Copier(parts);
+    const replay = changes === null ? null : new Replay(parts, copier);
+    if (changes !== null) replay?.follow(changes).catch((error: unknown) => this.#fail(error));
+    await this.#keepUp(copier, replay, state, writer);
   }
 
-  async #keepUp(copier: Copier, state: StoredState, writer: TargetWriter): Promise<void> {
+  /** Returns the source's transactions from now on; null if it does not send them. */
+  async #openChanges(): Promise<AsyncIterable<ChangeSet> | null> {
+    const { client, root } = this.#sides.source;
+    await client.sync();
+    const { signal } = this.#ending;
+    const changes = client.changes(root, { after: client.lastZxidSeen, progressMs: 50, signal });
+    this.#atEnd(() => void changes.return());
+    try {
+      const first = await changes.next();
+      return (async function* all() {
+        if (first.done !== true) yield first.value;
+        yield* changes;
+      })();
+    } catch (error) {
+      if (hasCode(error, "unimplemented", "quotaExceeded", "noAuth", "badArguments")) return null;
+      throw error;
+    }
+  }
+
+  /** The next run compares everything, so it needs no changes that are gone. */
+  #fail(error: unknown): void {
+    if (hasCode(error, "tooOld", "otherHistory", "noAuth", "unimplemented", "quotaExceeded")) {
+      this.#interrupt(messageOf(error));
+    } else this.#ending.abort(error);
+  }
+
+  async #keepUp(
+    copier: Copier,
+    replay: Replay | null,
+    state: StoredState,
+    writer: TargetWriter,
+  ): Promise<void> {
     const status = this.#status;
+    const { client } = this.#sides.source;
+    const awaitReplay = async (): Promise<void> => replay?.reach(client.lastZxidSeen);
     const publish = (): Promise<void> =>
       writer.commit(state.toWrite("progress", status.progress()));
     // The events of earlier writes come before the answer to a sync.
     const catchUp = (): Promise<void> =>
-      status.measure(() => this.#sides.source.client.sync().then(() => copier.settled()));
+      status.measure(() =>
+        client
+          .sync()
+          .then(awaitReplay)
+          .then(() => copier.settled()),
+      );
     void this.#repeat(PUBLISH_MS, publish);
     await catchUp();
+    if (replay !== null) copier.awaitReplay = awaitReplay;
+    replay?.beginAfter(client.lastZxidSeen);
     await publish();
     this.#ending.signal.throwIfAborted();
     if (this.#options.isOnce) return;

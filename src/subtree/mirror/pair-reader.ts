@@ -12,6 +12,8 @@ import type { StoredState } from "./stored-state.ts";
 /** Why a node cannot be read. Such a node never counts as missing. */
 type Obstacle = string;
 
+type SeenPair = Pair & { readonly original: SeenNode | null };
+
 export class PairReader {
   readonly #sides: Sides;
   readonly #state: StoredState;
@@ -31,19 +33,26 @@ export class PairReader {
     );
   }
 
-  async read(place: string): Promise<Pair | Obstacle> {
-    const [node, copy, receipt] = await Promise.all([
+  async read(place: string): Promise<SeenPair | Obstacle> {
+    const [node, found] = await Promise.all([
       readNode(this.#sides.source, place, this.#options.acl),
+      this.readCopy(place),
+    ]);
+    if (typeof node === "string") return `at the source, ${node}`;
+    if (typeof found === "string") return found;
+    return { original: node?.stat.ephemeralOwner === 0n ? node : null, ...found };
+  }
+
+  async readCopy(place: string): Promise<Omit<Pair, "original"> | Obstacle> {
+    const [copy, receipt] = await Promise.all([
       readNode(this.#sides.target, place, null),
       this.#state.readReceipt(place),
     ]);
-    if (typeof node === "string") return `at the source, ${node}`;
-    if (typeof copy === "string") return `at the target, ${copy}`;
-    return { original: node?.stat.ephemeralOwner === 0n ? node : null, copy, receipt };
+    return typeof copy === "string" ? `at the target, ${copy}` : { copy, receipt };
   }
 
   /** Returns the covered places of the children on either side. */
-  async children(place: string, { original, copy }: Pair): Promise<string[]> {
+  async children(place: string, { original, copy }: SeenPair): Promise<string[]> {
     const list = async (
       { client, root }: Side,
       node: SeenNode | null,

@@ -10,17 +10,19 @@ export interface SeenNode {
   readonly stat: Stat;
 }
 
+type Original = Omit<SeenNode, "stat">;
+
 /** All that is known about a place. Null stands for a node that does not exist. */
 export interface Pair {
   /** With the ACL that its copy must have. An ephemeral node counts as missing. */
-  readonly original: SeenNode | null;
+  readonly original: Original | null;
   readonly copy: SeenNode | null;
   readonly receipt: Found<Receipt> | null;
 }
 
 /** A change at the target. `stat` is that of the copy. */
 export type Step =
-  | { readonly type: "create"; readonly original: SeenNode }
+  | { readonly type: "create"; readonly original: Original }
   | { readonly type: "setData"; readonly stat: Stat; readonly data: Buffer | null }
   | { readonly type: "setAcl"; readonly stat: Stat; readonly acl: readonly Acl[] }
   | { readonly type: "delete"; readonly stat: Stat }
@@ -66,7 +68,7 @@ function proves({ value, stat }: Found<Receipt>, copy: Stat): boolean {
  * must not see the former data. So the data changes under an ACL of those who may read both. If
  * there is nobody, the ACL changes while the node is empty.
  */
-function change(original: SeenNode, { data, acl, stat }: SeenNode): Step | null {
+function change(original: Original, { data, acl, stat }: SeenNode): Step | null {
   const setAcl: Step = { type: "setAcl", stat, acl: original.acl };
   const setData: Step = { type: "setData", stat, data: original.data };
   const empty = Buffer.alloc(0);

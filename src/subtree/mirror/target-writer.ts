@@ -17,6 +17,14 @@ export interface Fence {
   readonly signal: AbortSignal;
 }
 
+export interface PlacedStep {
+  readonly place: string;
+  readonly step: Step;
+  readonly hasReceipt: boolean;
+  /** What the step overwrites. */
+  readonly conflict?: string | undefined;
+}
+
 export class TargetWriter {
   readonly #state: StoredState;
   readonly #root: string;
@@ -57,19 +65,26 @@ export class TargetWriter {
 
   /** @throws ZkError when the target refuses the step, or the copy has changed meanwhile. */
   async carryOut(place: string, step: Step, hasReceipt: boolean): Promise<void> {
-    if (["create", "setData", "delete"].includes(step.type)) this.#echoes.add(place);
-    try {
-      await this.commit(...this.#opsOf(place, step, hasReceipt));
-    } finally {
-      this.#echoes.delete(place);
-    }
+    await this.carryOutAll([{ place, step, hasReceipt }]);
     if (step.type !== "setAcl") return;
     // A transaction cannot set an ACL. This request is bound to the session that has the lock.
     this.#signal.throwIfAborted();
     await this.#state.client.setAcl(pathAt(this.#root, place), step.acl, step.stat.aversion);
   }
 
-  #opsOf(place: string, step: Step, hasReceipt: boolean): TransactionOp[] {
+  /** Carries out steps in one transaction, which sets no ACL. @throws as `carryOut` does. */
+  async carryOutAll(steps: readonly PlacedStep[]): Promise<void> {
+    for (const { place, step } of steps) {
+      if (["create", "setData", "delete"].includes(step.type)) this.#echoes.add(place);
+    }
+    try {
+      await this.commit(...steps.flatMap((step) => this.#opsOf(step)));
+    } finally {
+      for (const { place } of steps) this.#echoes.delete(place);
+    }
+  }
+
+  #opsOf({ place, step, hasReceipt }: PlacedStep): TransactionOp[] {
     const path = pathAt(this.#root, place);
     const receiptPath = this.#state.receiptPath(place);
     const forget: TransactionOp[] = hasReceipt ? [{ type: "delete", path: receiptPath }] : [];

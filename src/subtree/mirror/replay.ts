@@ -1,0 +1,186 @@
+/**
+ * Repeats the source's transactions at the target, if the source sends them (decision 0034).
+ * Several make one multi, and none is split. What cannot be repeated goes to the copier, as do all
+ * transactions that the first comparison may have seen.
+ */
+import { MultiError, type ChangeSet } from "../../client/index.ts";
+import { unlessAborted } from "../../recipes/index.ts";
+import { isSameAcl, type Change } from "../../wire/index.ts";
+import { isHidden } from "../read-subtree.ts";
+import { parentPlace, pathAt, placeIn } from "../subtree-format.ts";
+import type { Copier, CopierParts } from "./copier.ts";
+import type { Pair } from "./plan-step.ts";
+import type { PlacedStep } from "./target-writer.ts";
+
+/** A group takes no further transaction above these. */
+const GROUP_PLACES = 200;
+const GROUP_BYTES = 256 * 1024;
+/** Leaves room below the usual limit of a request. */
+const MULTI_BYTES_MAX = 1_000_000;
+/** What a change takes besides its path and data, with its receipt. */
+const CHANGE_BYTES = 400;
+const WAITING_MAX = 256;
+
+/** What a group of transactions has made of a node. */
+interface Outcome {
+  /** The last change of its data; null if it is gone or ephemeral. */
+  readonly last: Extract<Change, { type: "create" | "setData" }> | null;
+  readonly wasDeleted: boolean;
+}
+
+export class Replay {
+  readonly #parts: CopierParts;
+  readonly #copier: Copier;
+  readonly #waiting: ChangeSet[] = [];
+  #working: Promise<void> | undefined;
+  /** The copier deals with the transactions up to this one; null for all. */
+  #fromZxid: bigint | null = null;
+  #doneZxid = -1n;
+  #reaching: { readonly zxid: bigint; readonly resolve: () => void }[] = [];
+
+  constructor(parts: CopierParts, copier: Copier) {
+    this.#parts = parts;
+    this.#copier = copier;
+  }
+
+  /** Rejects as `changes` does. */
+  async follow(changes: AsyncIterable<ChangeSet>): Promise<void> {
+    for await (const set of changes) {
+      this.#waiting.push(set);
+      this.#working ??= this.#work();
+      if (this.#waiting.length >= WAITING_MAX) await this.#working;
+    }
+  }
+
+  /** Ends the first comparison. The copier has read nothing later than `zxid`. */
+  beginAfter(zxid: bigint): void {
+    this.#fromZxid = zxid;
+  }
+
+  /** Resolves when all up to `zxid` is repeated, or given to the copier. */
+  async reach(zxid: bigint): Promise<void> {
+    if (zxid <= this.#doneZxid) return;
+    const reached = new Promise<void>((resolve) => this.#reaching.push({ zxid, resolve }));
+    await unlessAborted(this.#parts.ending.signal, reached);
+  }
+
+  async #work(): Promise<void> {
+    try {
+      do {
+        const { outcomes, zxid } = this.#takeGroup();
+        await this.#repeat(outcomes);
+        this.#doneZxid = zxid;
+        for (const one of this.#reaching) if (one.zxid <= zxid) one.resolve();
+        this.#reaching = this.#reaching.filter((one) => one.zxid > zxid);
+      } while (this.#waiting.length > 0);
+    } catch (error) {
+      this.#parts.ending.abort(error);
+    }
+    this.#working = undefined;
+  }
+
+  #takeGroup(): { outcomes: Map<string, Outcome>; zxid: bigint } {
+    const outcomes = new Map<string, Outcome>();
+    let [zxid, bytes] = [this.#doneZxid, 0];
+    for (let set = this.#waiting[0]; set !== undefined; set = this.#waiting[0]) {
+      const ownBytes = set.changes.reduce((sum, change) => sum + bytesOf(change), 0);
+      if (bytes > 0 && (outcomes.size >= GROUP_PLACES || bytes + ownBytes > GROUP_BYTES)) break;
+      this.#waiting.shift();
+      [zxid, bytes] = [set.zxid, bytes + ownBytes];
+      const isOwn = zxid > (this.#fromZxid ?? zxid) && ownBytes <= MULTI_BYTES_MAX;
+      for (const change of set.changes) this.#note(change, isOwn, outcomes);
+    }
+    return { outcomes, zxid };
+  }
+
+  #note(change: Change, isOwn: boolean, outcomes: Map<string, Outcome>): void {
+    const place = placeIn(this.#parts.options.source.root, change.path);
+    if (place === null || !this.#parts.reader.covers(place)) return;
+    if (!isOwn || change.type === "setAcl") {
+      this.#copier.add(place, change.type !== "setData");
+      return;
+    }
+    const { last: before, wasDeleted = false } = outcomes.get(place) ?? {};
+    if (change.type === "delete") outcomes.set(place, { last: null, wasDeleted: true });
+    else if (change.type === "create") {
+      outcomes.set(place, { last: change.ephemeralOwner === 0n ? change : null, wasDeleted });
+    } else if (before !== null) {
+      const last = before?.type === "create" ? { ...before, data: change.data } : change;
+      outcomes.set(place, { last, wasDeleted });
+    }
+  }
+
+  async #repeat(outcomes: ReadonlyMap<string, Outcome>): Promise<void> {
+    const { reader, writer, status, options } = this.#parts;
+    const places = [...outcomes].sort(([one], [other]) => (one < other ? -1 : 1));
+    for (const [place] of places) this.#copier.replaying(place);
+    const copies = await Promise.all(places.map(([place]) => reader.readCopy(place)));
+    const plans = new Map<string, PlacedStep[]>();
+    const deletedChildren = new Map<string, number>();
+    // Children come first, because their parent can be deleted only after them.
+    for (const [at, [place, outcome]] of [...places.entries()].reverse()) {
+      const steps = this.#plan(place, outcome, copies[at]!, deletedChildren);
+      if (steps === null) this.#copier.add(place, outcome.last?.type !== "setData");
+      else plans.set(place, steps);
+    }
+    for (;;) {
+      const all = [...plans.values()].flat();
+      const isDeletion = ({ step }: PlacedStep): boolean => step.type === "delete";
+      const steps = [...all.filter(isDeletion), ...all.filter((one) => !isDeletion(one)).reverse()];
+      try {
+        if (steps.length > 0) await writer.carryOutAll(steps);
+        for (const { place, step, conflict } of steps) {
+          status.wrote(step.type, pathAt(options.target.root, place), conflict);
+        }
+        break;
+      } catch (error) {
+        const place = error instanceof MultiError && placeIn(options.target.root, error.path ?? "");
+        if (typeof place !== "string" || !plans.delete(place)) throw error;
+        this.#copier.add(place, true);
+      }
+    }
+    for (const place of plans.keys()) this.#copier.replayed(place);
+  }
+
+  /** Returns null if the copier must look at the place. */
+  #plan(
+    place: string,
+    { last, wasDeleted }: Outcome,
+    found: Omit<Pair, "original"> | string,
+    deletedChildren: Map<string, number>,
+  ): PlacedStep[] | null {
+    if (typeof found === "string" || this.#copier.doubts(place)) return null;
+    const steps: PlacedStep[] = [];
+    let { copy, receipt } = found;
+    if (copy !== null && (wasDeleted || last === null)) {
+      const numChildren = copy.stat.numChildren - (deletedChildren.get(place) ?? 0);
+      const emptied = { ...copy, stat: { ...copy.stat, numChildren } };
+      const { step, conflict } = this.#copier.plan(place, {
+        original: null,
+        copy: emptied,
+        receipt,
+      });
+      if (step === undefined) return null;
+      steps.push({ place, step, conflict, hasReceipt: receipt !== null });
+      deletedChildren.set(parentPlace(place), (deletedChildren.get(parentPlace(place)) ?? 0) + 1);
+      [copy, receipt] = [null, null];
+    }
+    const acl = this.#parts.options.acl ?? (last?.type === "create" ? last.acl : copy?.acl);
+    if (last === null) return steps;
+    if (acl === undefined || acl.some(isHidden)) return null;
+    if (copy === null ? last.type !== "create" : !isSameAcl(acl, copy.acl)) return null;
+    const original = { data: last.data, acl };
+    const { step, conflict } = this.#copier.plan(place, { original, copy, receipt });
+    if (step === undefined) return conflict === undefined ? steps : null;
+    return [...steps, { place, step, conflict, hasReceipt: receipt !== null }];
+  }
+}
+
+function bytesOf(change: Change): number {
+  const dataBytes = "data" in change ? (change.data?.length ?? 0) : 0;
+  const acl = "acl" in change ? change.acl : [];
+  return acl.reduce(
+    (sum, { id }) => sum + id.id.length,
+    CHANGE_BYTES + change.path.length + dataBytes,
+  );
+}
