@@ -100,8 +100,10 @@ export class CalledProcess<Calls extends Methods<Calls>> {
     if (this.#end !== null) return;
     const isAwaited = this.#isEnding || this.#waiting.size > 0;
     for (const handle of [this.#child, this.#child.channel, this.#child.stderr as Socket | null]) {
-      if (isAwaited) handle?.ref();
-      else handle?.unref();
+      // Bun's channel and pipes have neither method.
+      const held: Partial<Pick<ChildProcess, "ref" | "unref">> | null | undefined = handle;
+      if (isAwaited) held?.ref?.();
+      else held?.unref?.();
     }
   }
 }

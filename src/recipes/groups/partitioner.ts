@@ -12,6 +12,7 @@ import { KeptNode } from "../kept-node.ts";
 import { loopOver } from "../lifetime.ts";
 import { Lock } from "../locks/lock.ts";
 import { ensureNode } from "../nodes.ts";
+import { Division } from "./division.ts";
 import { Party } from "./party.ts";
 
 /** How long the members must stay the same before the items are divided. */
@@ -42,11 +43,11 @@ export interface Share {
   readonly holds: ReadonlyMap<string, Hold>;
 }
 
-/** Divides items. All members must have the same items; each is the name of one node. */
+/** Divides items, each of which is the name of one node. An item goes to a member that names it. */
 export class Partitioner {
   readonly #client: EnsembleClient;
   readonly #path: string;
-  readonly #items: readonly string[];
+  readonly #division: Division;
   readonly #id: string;
   readonly #settleMs: number;
 
@@ -63,7 +64,7 @@ export class Partitioner {
     checkOptions(MAKE, options, { id: is.name, settleMs: is.milliseconds() });
     this.#client = client;
     this.#path = path;
-    this.#items = [...new Set(all)].sort(byCodePoint);
+    this.#division = new Division(client, path, all);
     this.#id = options.id ?? crypto.randomUUID();
     this.#settleMs = options.settleMs ?? SETTLE_MS;
   }
@@ -85,6 +86,16 @@ export class Partitioner {
     // Kazoo does not expect the folder to vanish.
     await ensureNode(this.#client, partyPath, signal);
     const name = `${crypto.randomUUID().replaceAll("-", "")}-${this.#id}`;
+    // The list comes first, so that whoever sees the member finds it.
+    const list = await this.#division.publish(name, signal);
+    try {
+      yield* this.#turns(partyPath, name, signal);
+    } finally {
+      await list?.remove();
+    }
+  }
+
+  async *#turns(partyPath: string, name: string, signal: AbortSignal): AsyncGenerator<Share> {
     const member = await KeptNode.create(this.#client, joinPath(partyPath, name), this.#id, {
       signal,
     });
@@ -93,14 +104,16 @@ export class Partitioner {
     try {
       for (;;) {
         const turn = await party.settled(this.#settleMs);
-        const items = shareOf(name, party.members, this.#items);
-        if (items !== null && (await this.#hold(items, holds, party, turn))) {
+        const items = await this.#division.shareOf(name, party.members, turn, party.endTurn);
+        if (items !== null && !turn.aborted && (await this.#hold(items, holds, party, turn))) {
           yield { items, signal: turn, holds: new Map(holds) };
         }
         await party.ended(turn);
       }
     } finally {
       party.close();
+      // It ends the watches of the lists.
+      party.endTurn();
       await Promise.all([...holds.values()].map((hold) => hold.release()));
       await member.remove();
     }
@@ -121,7 +134,7 @@ export class Partitioner {
     }
     const missing = items.filter((item) => !holds.has(item));
     const attempts = missing.map(async (item) => {
-      const path = joinPath(joinPath(this.#path, "locks"), item);
+      const path = this.#division.lockOf(item);
       const hold = await new Lock(this.#client, path, { layout: "kazoo" }).acquire({
         signal: turn,
       });
@@ -134,26 +147,4 @@ export class Partitioner {
     }
     return !turn.aborted;
   }
-}
-
-/** Returns every n-th item from the own place on; null when `own` is not among the members. */
-function shareOf(
-  own: string,
-  members: readonly string[],
-  items: readonly string[],
-): string[] | null {
-  const sorted = members.toSorted(
-    (one, other) => byCodePoint(idOf(one), idOf(other)) || byCodePoint(one, other),
-  );
-  const place = sorted.indexOf(own);
-  return place < 0 ? null : items.filter((_, at) => at % sorted.length === place);
-}
-
-function idOf(name: string): string {
-  return name.slice(name.indexOf("-") + 1);
-}
-
-/** Python's order of texts. */
-function byCodePoint(one: string, other: string): number {
-  return Buffer.compare(Buffer.from(one), Buffer.from(other));
 }

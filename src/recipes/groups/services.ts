@@ -23,6 +23,7 @@ import { ServicePool, inOrder } from "./service-pool.ts";
 
 /** A registered instance. */
 export class ServiceRegistration implements AsyncDisposable {
+  readonly #client: EnsembleClient;
   readonly #node: KeptNode;
   /** What the ensemble has. */
   #instance: ServiceInstance;
@@ -30,7 +31,8 @@ export class ServiceRegistration implements AsyncDisposable {
   readonly #pending: Partial<NewServiceInstance>[] = [];
   #writing: Promise<unknown> = Promise.resolve();
 
-  constructor(node: KeptNode, instance: ServiceInstance) {
+  constructor(client: EnsembleClient, node: KeptNode, instance: ServiceInstance) {
+    this.#client = client;
     this.#node = node;
     this.#instance = instance;
   }
@@ -62,7 +64,8 @@ export class ServiceRegistration implements AsyncDisposable {
     // One after the other, so that no change contains an earlier one that is refused.
     const writing = this.#writing.then(async () => {
       try {
-        const changed = changeInstance(this.#instance, own);
+        const enabled = own.enabled ?? (await this.#readEnabled());
+        const changed = changeInstance(this.#instance, { ...own, enabled });
         await this.#node.update(encodeInstance(changed));
         this.#instance = changed;
       } finally {
@@ -71,6 +74,15 @@ export class ServiceRegistration implements AsyncDisposable {
     });
     this.#writing = writing.catch(() => undefined);
     await unlessAborted(signal, writing);
+  }
+
+  /** An operator may have disabled the instance, or enabled it again. */
+  async #readEnabled(): Promise<boolean> {
+    const client = this.#client;
+    const isConnected = client.state === "connected";
+    const found = isConnected ? await client.getData(this.#node.path).catch(() => null) : null;
+    const isOwn = found?.stat.ephemeralOwner === client.sessionId;
+    return ((isOwn ? decodeInstance(found.data) : null) ?? this.#instance).enabled;
   }
 
   /** Ends the registration, as `KeptNode.remove` does. Never rejects. */
@@ -117,7 +129,7 @@ export class Services {
     const path = joinPath(folder, id);
     const data = encodeInstance(registered);
     const node = await KeptNode.create(this.#client, path, data, options);
-    return new ServiceRegistration(node, registered);
+    return new ServiceRegistration(this.#client, node, registered);
   }
 
   /** Returns the names of all services that have had an instance, sorted. */

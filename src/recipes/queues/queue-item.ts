@@ -31,7 +31,7 @@ import { withContent, type Content } from "../content.ts";
 import { Hold } from "../hold.ts";
 import { asErrorOf } from "../in-call.ts";
 import { keepLooking } from "../keep-looking.ts";
-import { catchUp } from "../nodes.ts";
+import { catchUp, childrenOf } from "../nodes.ts";
 import {
   inAnySession,
   isRefusal,
@@ -40,7 +40,8 @@ import {
   requestOptions,
   pauseBeforeRetry,
 } from "../retry.ts";
-import { TICKET_PREFIX, type QueueLayout } from "./queue-layouts.ts";
+import { TICKET_PREFIX, postponementName, postponementsAmong } from "./queue-layouts.ts";
+import type { QueueLayout } from "./queue-layouts.ts";
 
 /** Where the nodes of a queue are. */
 export interface QueuePlace {
@@ -54,6 +55,12 @@ export interface QueuePlace {
 export interface DoneOptions extends RequestOptions {
   /** Operations that are carried out with the item's removal: exactly once for each item. */
   readonly ops?: readonly TransactionOp[];
+}
+
+/** Options of `QueueItem.release`. */
+export interface ReleaseOptions {
+  /** How long this library's consumers must leave the item alone. @default 0 */
+  readonly delayMs?: number;
 }
 
 /** An item that is claimed. It returns to the queue unless `done` succeeds. */
@@ -78,8 +85,11 @@ export interface QueueItem extends Content, AsyncDisposable {
    *     MultiError when one of `ops` fails.
    */
   done(options?: DoneOptions): Promise<void>;
-  /** Returns the item to its place, unless it is done. Never rejects, and may be called again. */
-  release(): Promise<void>;
+  /**
+   * Returns the item to its place, unless it is done. Only a wrong option makes it reject, and it
+   * may be called again.
+   */
+  release(options?: ReleaseOptions): Promise<void>;
 }
 
 /** An item with the hold of its claim. */
@@ -122,17 +132,22 @@ export function decodeItem(
   return { name, stat, messages, formerClaims };
 }
 
-/** Claims an item; returns null when it is not to be had. */
+/**
+ * Claims an item; returns null when it is not to be had.
+ *
+ * @param spent the names of nodes among the claims that must go with this one.
+ */
 export async function claimItem(
   place: QueuePlace,
   node: ItemNode,
+  spent: readonly string[],
   signal: AbortSignal | undefined,
 ): Promise<Delivery | null> {
   const claim = new Claim(place, node);
   let delivery: Delivery | null = null;
   let mayExist = true;
   try {
-    delivery = await claim.take(signal);
+    delivery = await claim.take(spent, signal);
   } catch (error) {
     mayExist = !(error instanceof MultiError);
     const isGone = hasCode(error, "nodeExists", "noNode", "badVersion");
@@ -153,6 +168,8 @@ class Claim {
   #claims = 0;
   #isCounted = false;
   #isDone = false;
+  /** The name of the node that is to take the claim's place. */
+  #postponement: string | undefined;
   readonly #removal = new AbortController();
   /** Resolves when all calls of `done` so far have ended. */
   #finishing: Promise<unknown> = Promise.resolve();
@@ -166,17 +183,18 @@ class Claim {
     this.#ticket = joinPath(place.claims, TICKET_PREFIX + crypto.randomUUID());
   }
 
-  async take(signal: AbortSignal | undefined): Promise<Delivery | null> {
+  async take(spent: readonly string[], signal: AbortSignal | undefined): Promise<Delivery | null> {
     const { client } = this.#place;
     const { name, messages, formerClaims } = this.#node;
     if (client.sessionSignal.aborted) await pauseBeforeRetry(signal);
-    this.#isCounted = await this.#create(signal);
+    this.#isCounted = await this.#create(spent, signal);
     const statOf = (path: string) =>
       inAnySession(client, signal, () => client.exists(path, requestOptions(signal)));
     const [node, stat] = await Promise.all([statOf(this.#item), statOf(this.#ticket)]);
     // A node of the same name may have taken the place of the one that was read.
     if (stat === null || node?.czxid !== this.#node.stat.czxid) return null;
     this.#claims = Math.floor(node.cversion / 2);
+    if (this.#claims > 1 && (await this.#isPostponed(signal))) return null;
     const [data, ...rest] = messages;
     if (data === undefined) {
       await this.#finish(requestOptions(signal));
@@ -185,7 +203,15 @@ class Claim {
     const hold = Hold.of(client, { path: this.#ticket, stat }, () => this.remove());
     if (hold === null) return null;
     void this.#followItem(hold);
-    const release = (): Promise<void> => hold.release();
+    const release = async (options?: ReleaseOptions): Promise<void> => {
+      // Programs also pass the function as a callback, which may get anything.
+      if (options?.constructor === Object) {
+        checkOptions("release the item", options, { delayMs: is.anything });
+        const { delayMs = 0 } = options;
+        if (delayMs !== 0) this.#postponement ??= postponementName(name, delayMs);
+      }
+      await hold.release();
+    };
     const item: Omit<QueueItem, keyof Content> = {
       id: rest.length === 0 ? name : `${name}#${rest.length}`,
       data,
@@ -203,6 +229,15 @@ class Claim {
       [Symbol.asyncDispose]: release,
     };
     return { item: withContent(item), hold };
+  }
+
+  /** Another consumer may have claimed the item and put it off since this one has looked. */
+  async #isPostponed(signal: AbortSignal | undefined): Promise<boolean> {
+    const { client, claims } = this.#place;
+    const list = () => childrenOf(client, claims, requestOptions(signal));
+    return postponementsAmong(await inAnySession(client, signal, list)).some(
+      ({ item, dueMs }) => item === this.#node.name && dueMs > Date.now(),
+    );
   }
 
   /** Ends the hold when the item is deleted, because the claim would bar a namesake. */
@@ -224,13 +259,14 @@ class Claim {
   }
 
   /** Creates ticket and claim; resolves with whether the delivery could be counted. */
-  async #create(signal: AbortSignal | undefined): Promise<boolean> {
-    const { client } = this.#place;
+  async #create(spent: readonly string[], signal: AbortSignal | undefined): Promise<boolean> {
+    const { client, claims } = this.#place;
     const tally = joinPath(this.#item, TALLY);
     const claiming: TransactionOp[] = [
       { type: "create", path: this.#ticket, mode: "ephemeral" },
       { type: "create", path: this.#claim, mode: "ephemeral" },
       { type: "check", path: this.#item, version: this.#node.stat.version },
+      ...spent.map((name) => ({ type: "delete" as const, path: joinPath(claims, name) })),
     ];
     const counting: TransactionOp[] = [
       { type: "create", path: tally },
@@ -251,10 +287,23 @@ class Claim {
     this.#removal.abort();
     // Only the ticket can tell a `done` that has lost its reply whether it has succeeded.
     await this.#finishing;
-    const { client } = this.#place;
+    const { client, claims } = this.#place;
+    const giveBack = (...more: TransactionOp[]): Promise<unknown> => {
+      const all = client.transaction().delete(this.#ticket, 0).delete(this.#claim);
+      for (const op of more) all.add(op);
+      return inAnySession(client, undefined, () => all.commit());
+    };
     if (!this.#isDone) {
-      const both = client.transaction().delete(this.#ticket, 0).delete(this.#claim);
-      await inAnySession(client, undefined, () => both.commit()).catch(() => undefined);
+      const name = this.#postponement;
+      const later =
+        name === undefined ? [] : [{ type: "create" as const, path: joinPath(claims, name) }];
+      await giveBack(...later)
+        .catch((error: unknown) => {
+          if (!(error instanceof MultiError) || error.failedIndex < 2) return undefined;
+          client.reportError(error, { action: "put off", path: this.#item });
+          return giveBack();
+        })
+        .catch(() => undefined);
     }
     await deleteForSure(client, this.#ticket);
   }

@@ -30,6 +30,11 @@ export interface QueueLayout {
 export const CLAIMS_ENDING = "-claims";
 /** Begins the name of the node that a consumer keeps beside its claim. */
 export const TICKET_PREFIX = "ticket-";
+/** Among the claims: the place of a consumer that waits. It is protected and sequential. */
+export const WAITER_NAME = "waiter-";
+const WAITER = /^_c_[\da-f-]{36}-waiter-(-?\d+)$/u;
+/** Among the claims: when an item that was put off is due, and its name. */
+const POSTPONEMENT = /^later-([\dA-F]+)-(.+)$/u;
 
 /** Curator's frames: a version, then a mark and a length before each message, then an end mark. */
 const FRAMES_VERSION = Buffer.of(0, 1, 0, 1);
@@ -72,6 +77,39 @@ export const queueLayouts: Readonly<Record<QueueLayoutName, QueueLayout>> = {
 /** Returns when an item of a delay queue is due, in ms since 1970. */
 export function dueMsOf(name: string): number {
   return Number.parseInt(/\|([\dA-F]+)\|/u.exec(name)?.[1] ?? "0", 16);
+}
+
+/** Whether a child of the claims' folder is one of this library's own nodes. */
+export function isBesideClaims(name: string): boolean {
+  return name.startsWith(TICKET_PREFIX) || WAITER.test(name) || POSTPONEMENT.test(name);
+}
+
+/** Returns the consumers that wait, in their order. */
+export function waitersAmong(names: readonly string[]): string[] {
+  const numberOf = (name: string): number => Number(WAITER.exec(name)?.[1]);
+  const waiters = names.filter((name) => WAITER.test(name)).sort();
+  return waiters.sort((one, other) => numberOf(one) - numberOf(other));
+}
+
+/** A node that keeps this library's consumers from an item until it is due. */
+export interface Postponement {
+  readonly name: string;
+  readonly item: string;
+  /** In ms since 1970. */
+  readonly dueMs: number;
+}
+
+/** @throws ZkError `badArguments` */
+export function postponementName(item: string, delayMs: number): string {
+  checkArgument("release the item", "delayMs", delayMs, is.integer(0, DELAY_MS_MAX));
+  return `later-${hex(Date.now() + delayMs)}-${item}`;
+}
+
+export function postponementsAmong(names: readonly string[]): Postponement[] {
+  return names.flatMap((name) => {
+    const [, due, item] = POSTPONEMENT.exec(name) ?? [];
+    return item === undefined ? [] : [{ name, item, dueMs: Number.parseInt(due ?? "", 16) }];
+  });
 }
 
 function kazooRank(priority = 100): string {

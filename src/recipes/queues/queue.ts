@@ -3,19 +3,19 @@
  * consumer works on it, and returns when that consumer gives up or loses its session.
  */
 import { ZkError, checkArgument, checkOptions, hasCode, is, toJson } from "../../client/index.ts";
-import type { EnsembleClient, ReadOptions, RequestOptions } from "../../client/index.ts";
+import type { CreateNode, EnsembleClient, RequestOptions } from "../../client/index.ts";
 import { joinPath } from "../../wire/index.ts";
 import { checkPlace, isLimit, signalOf } from "../checks.ts";
 import { commitWithReceipt } from "../commit-once.ts";
 import { Hold } from "../hold.ts";
 import { inCall } from "../in-call.ts";
-import { loopOver } from "../lifetime.ts";
+import { loopOver, onAbort } from "../lifetime.ts";
 import { catchUp, ensureNode } from "../nodes.ts";
 import { inAnySession, requestOptions } from "../retry.ts";
-import { untilWoken } from "../wake-up.ts";
+import { Consumer } from "./consumer.ts";
 import { ItemReader } from "./item-reader.ts";
-import { claimItem, type Delivery, type QueueItem, type QueuePlace } from "./queue-item.ts";
-import { dueMsOf, queueLayouts, type QueueLayoutName, type QueueOrder } from "./queue-layouts.ts";
+import type { Delivery, QueueItem, QueuePlace } from "./queue-item.ts";
+import { queueLayouts, type QueueLayoutName, type QueueOrder } from "./queue-layouts.ts";
 
 /** Options of a `Queue`. All its clients must use the same layout, order and claims. */
 export interface QueueOptions {
@@ -37,12 +37,16 @@ export interface PutOptions extends RequestOptions {
   readonly delayMs?: number;
 }
 
+/** Options of `Queue.items`. */
+export interface ItemsOptions extends RequestOptions {
+  /** Ends the loop before the next item. Unlike `signal`, it does not abort the present one. */
+  readonly drain?: AbortSignal;
+}
+
 const MAKE = "make a Queue";
 const PUT = "add to the queue";
 const TAKE = "take from the queue";
 const SIZE_MAX = 10_000;
-/** The longest sleep before an item is due, because the clock may be set meanwhile. */
-const SLEEP_MS_MAX = 60_000;
 
 /** A queue. */
 export class Queue {
@@ -89,23 +93,25 @@ export class Queue {
    *     when both a reply and the session were lost.
    */
   async put(message: string | Uint8Array, options: PutOptions = {}): Promise<void> {
-    const { client, layout, items, claims } = this.#place;
-    checkArgument(PUT, "message", message, is.bytes);
-    // The layout checks the two numbers, since it has their ranges.
-    checkOptions(PUT, options, { signal: is.signal, priority: is.anything, delayMs: is.anything });
+    const { client, claims } = this.#place;
+    const op = await this.#opOf(message, options);
     const { signal } = options;
-    const path = joinPath(items, layout.prefix + this.#rankOf(this.#rankIn(options)));
-    const data = layout.encode([bytesOf(message)]);
-    const isFull = async (): Promise<boolean> =>
-      (await this.#count(signal)) >= this.#sizeMax &&
-      (await this.size(requestOptions(signal))) >= this.#sizeMax;
-    if (await inCall(PUT, this.path, signal, isFull)) {
-      const reason = `it has ${this.#sizeMax} items (sizeMax)`;
-      throw ZkError.because("quotaExceeded", PUT, { path: this.path, reason });
-    }
-    const op = { type: "create", path, data, mode: "persistentSequential" } as const;
     const commit = () => commitWithReceipt(client, claims, op, signal);
     await inCall(PUT, this.path, signal, () => this.#withFolders(signal, commit));
+  }
+
+  /**
+   * Returns the operation that adds an item, for a transaction or for `done({ ops })`.
+   *
+   * @throws ZkError `quotaExceeded` when the queue is full.
+   */
+  async putOp(message: string | Uint8Array, options: PutOptions = {}): Promise<CreateNode> {
+    const { client, items } = this.#place;
+    const op = await this.#opOf(message, options);
+    const { signal } = options;
+    const look = () => client.getData(items, requestOptions(signal));
+    await this.#withFolders(signal, () => inAnySession(client, signal, look));
+    return op;
   }
 
   /** Adds a value as JSON, as `put` does. Consumers read it with `item.json()`. */
@@ -124,7 +130,7 @@ export class Queue {
   async tryTake(options: RequestOptions = {}): Promise<QueueItem | null> {
     const signal = signalOf(TAKE, options);
     await catchUp(this.#place.client, signal);
-    return (await this.#claimFirst(signal, new Set()))?.item ?? null;
+    return (await this.#consumer(signal).tryTake())?.item ?? null;
   }
 
   /**
@@ -134,7 +140,7 @@ export class Queue {
    * @throws the signal's reason; no item is claimed then.
    */
   async take(options: RequestOptions = {}): Promise<QueueItem> {
-    return (await this.#take(signalOf(TAKE, options))).item;
+    return (await this.#consumer(signalOf(TAKE, options)).take()).item;
   }
 
   /**
@@ -143,14 +149,19 @@ export class Queue {
    *
    * @throws the signal's reason. The signal of the present item aborts with it.
    */
-  items(options: RequestOptions = {}): AsyncGenerator<QueueItem, void, undefined> {
+  items(options: ItemsOptions = {}): AsyncGenerator<QueueItem, void, undefined> {
+    checkOptions(TAKE, options, { signal: is.signal, drain: is.signal });
+    const { drain, signal: stop } = options;
     const context = { action: TAKE, path: this.path };
-    return loopOver(this.#place.client, context, options, (signal) => this.#items(signal));
+    const steps = (signal: AbortSignal) => this.#items(signal, drain);
+    return loopOver(this.#place.client, context, requestOptions(stop), steps);
   }
 
-  async *#items(signal: AbortSignal): AsyncGenerator<QueueItem> {
-    for (;;) {
-      const { item, hold } = await this.#take(signal);
+  async *#items(signal: AbortSignal, drain: AbortSignal | undefined): AsyncGenerator<QueueItem> {
+    while (drain?.aborted !== true) {
+      const delivery = await this.#takeUnless(signal, drain);
+      if (delivery === null) return;
+      const { item, hold } = delivery;
       try {
         Hold.lend(hold, signal);
         yield item;
@@ -160,13 +171,47 @@ export class Queue {
     }
   }
 
-  async #take(signal: AbortSignal | undefined): Promise<Delivery> {
-    for (;;) {
-      const bad = new Set<string>();
-      const delivery = await this.#claimFirst(signal, bad);
-      if (delivery !== null) return delivery;
-      await this.#untilChange(signal, bad);
+  /** Returns null when `drain` aborts before there is an item. */
+  async #takeUnless(signal: AbortSignal, drain: AbortSignal | undefined): Promise<Delivery | null> {
+    const waiting = new AbortController();
+    const forgets = [signal, drain].map((one) => onAbort(one, (reason) => waiting.abort(reason)));
+    try {
+      return await this.#consumer(waiting.signal).take();
+    } catch (error) {
+      if (drain?.aborted === true && !signal.aborted) return null;
+      throw error;
+    } finally {
+      for (const forget of forgets) forget();
     }
+  }
+
+  #consumer(signal: AbortSignal | undefined): Consumer {
+    return new Consumer({
+      place: this.#place,
+      reader: this.#reader,
+      hasDelays: this.#order === "delay",
+      withFolders: (attempt) => this.#withFolders(signal, attempt),
+      signal,
+    });
+  }
+
+  /** @throws ZkError `quotaExceeded` when the queue is full. */
+  async #opOf(message: string | Uint8Array, options: PutOptions): Promise<CreateNode> {
+    const { layout, items } = this.#place;
+    checkArgument(PUT, "message", message, is.bytes);
+    // The layout checks the two numbers, since it has their ranges.
+    checkOptions(PUT, options, { signal: is.signal, priority: is.anything, delayMs: is.anything });
+    const { signal } = options;
+    const path = joinPath(items, layout.prefix + this.#rankOf(this.#rankIn(options)));
+    const data = layout.encode([bytesOf(message)]);
+    const isFull = async (): Promise<boolean> =>
+      (await this.#count(signal)) >= this.#sizeMax &&
+      (await this.size(requestOptions(signal))) >= this.#sizeMax;
+    if (await inCall(PUT, this.path, signal, isFull)) {
+      const reason = `it has ${this.#sizeMax} items (sizeMax)`;
+      throw ZkError.because("quotaExceeded", PUT, { path: this.path, reason });
+    }
+    return { type: "create", path, data, mode: "persistentSequential" };
   }
 
   #rankIn({ priority, delayMs }: PutOptions): number | undefined {
@@ -184,58 +229,6 @@ export class Queue {
       client.exists(items, requestOptions(signal)),
     );
     return stat?.numChildren ?? 0;
-  }
-
-  /** Adds the names of the nodes that it has passed over to `bad`. */
-  async #claimFirst(signal: AbortSignal | undefined, bad: Set<string>): Promise<Delivery | null> {
-    for (;;) {
-      const free = await inAnySession(this.#place.client, signal, () =>
-        this.#free(requestOptions(signal), signal),
-      );
-      const due = free.filter((name) => !bad.has(name) && this.#waitMs(name) <= 0);
-      if (due.length === 0) return null;
-      for (const name of due) {
-        const node = await this.#reader.read(name, signal);
-        if (node === "bad") bad.add(name);
-        if (typeof node === "string") continue;
-        const delivery = await claimItem(this.#place, node, signal);
-        if (delivery !== null) return delivery;
-      }
-    }
-  }
-
-  async #untilChange(signal: AbortSignal | undefined, bad: ReadonlySet<string>): Promise<void> {
-    const { client, items, claims } = this.#place;
-    let timer: NodeJS.Timeout | undefined;
-    try {
-      await untilWoken(client, [items, claims], signal, async (wake) => {
-        const first = (await this.#free({ watch: wake }, signal)).find((name) => !bad.has(name));
-        signal?.throwIfAborted();
-        if (first === undefined) return true;
-        const waitMs = Math.min(this.#waitMs(first), SLEEP_MS_MAX);
-        if (waitMs > 0) timer = setTimeout(wake, waitMs);
-        return waitMs > 0;
-      });
-    } finally {
-      clearTimeout(timer);
-    }
-  }
-
-  #waitMs(name: string): number {
-    return this.#order === "delay" ? dueMsOf(name) - Date.now() : 0;
-  }
-
-  /** Returns the names of the items without a claim, in their order. */
-  async #free(options: ReadOptions, signal: AbortSignal | undefined): Promise<string[]> {
-    const { client, items, claims } = this.#place;
-    const [all, claimed] = await this.#withFolders(signal, () =>
-      Promise.all([client.getChildren(items, options), client.getChildren(claims, options)]),
-    );
-    const taken = new Set(claimed.children);
-    return this.#reader
-      .itemsAmong(all.children)
-      .filter((name) => !taken.has(name))
-      .sort();
   }
 
   /** Runs `attempt`, and creates the folders when it misses them. */

@@ -13,7 +13,7 @@ import {
   writeLayouts,
 } from "../locks/lock-layouts.ts";
 import { PERMIT_NAME, semaphoreLayouts } from "../locks/semaphore-layouts.ts";
-import { CLAIMS_ENDING, TICKET_PREFIX, queueLayouts } from "../queues/queue-layouts.ts";
+import { CLAIMS_ENDING, isBesideClaims, queueLayouts } from "../queues/queue-layouts.ts";
 import type { QueueLayoutName } from "../queues/queue-layouts.ts";
 import { RUN_NODES, parseRun } from "../run-format.ts";
 import type { NodeReader, Shape } from "./shape.ts";
@@ -123,7 +123,7 @@ async function asGroup({ reader, path, names }: Look): Promise<Shape | null> {
   const members = names.filter((name) => name !== READY);
   const samples = [...new Set([members[0], members.at(-1)])].flatMap((name) => name ?? []);
   const isClaim = (name: string): boolean => {
-    return name.startsWith(TICKET_PREFIX) || (SEQUENCE.test(name) && !!queueLayoutOf(name));
+    return isBesideClaims(name) || (SEQUENCE.test(name) && !!queueLayoutOf(name));
   };
   if (samples.length === 0 || samples.some(isClaim)) return null;
   for (const name of samples) {

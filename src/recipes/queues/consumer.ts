@@ -1,0 +1,205 @@
+/**
+ * One attempt to get an item. A lost race for a claim is a transaction on all servers, so consumers
+ * do not race: those that find nothing, or lose once, wait in a line. The first of the line takes
+ * the first free item, the second the next one, and so on. A claim also deletes its consumer's
+ * place, which keeps that order. Only the front of the line watches the queue.
+ */
+import { deleteForSure, type ReadOptions } from "../../client/index.ts";
+import { baseName, joinPath } from "../../wire/index.ts";
+import { isThere } from "../nodes.ts";
+import { inAnySession, requestOptions } from "../retry.ts";
+import { untilWoken } from "../wake-up.ts";
+import type { ItemReader } from "./item-reader.ts";
+import { claimItem, type Delivery, type QueuePlace } from "./queue-item.ts";
+import { WAITER_NAME, dueMsOf, postponementsAmong, waitersAmong } from "./queue-layouts.ts";
+
+/** So many consumers watch the queue. */
+const FRONT = 4;
+/** The front of the line is passed when it leaves an item for so long. */
+const STALL_MS = 2000;
+/** The longest sleep before an item is due, because the clock may be set meanwhile. */
+const SLEEP_MS_MAX = 60_000;
+
+export interface ConsumerParts {
+  readonly place: QueuePlace;
+  readonly reader: ItemReader;
+  /** Whether the names of items tell when they are due. */
+  readonly hasDelays: boolean;
+  /** Runs `attempt`, and creates the folders when it misses them. */
+  readonly withFolders: <T>(attempt: () => Promise<T>) => Promise<T>;
+  readonly signal: AbortSignal | undefined;
+}
+
+/** The queue at one moment. */
+interface Look {
+  /** The items without a claim that are due, in their order. */
+  readonly due: readonly string[];
+  /** How long it takes until another one is due. */
+  readonly waitMs: number;
+  readonly waiters: readonly string[];
+  /** The nodes that have put an item off, by its name. */
+  readonly postponements: ReadonlyMap<string, readonly string[]>;
+}
+
+export class Consumer {
+  readonly #parts: ConsumerParts;
+  /** The nodes that it has passed over. */
+  readonly #bad = new Set<string>();
+  /** The name of its place in the line. */
+  #own = "";
+  /** The first of the line with the first item, and since when they are the same. */
+  #stall = { pair: "", sinceMs: 0 };
+
+  constructor(parts: ConsumerParts) {
+    this.#parts = parts;
+  }
+
+  /** Claims the first item that is free and due, whoever waits. */
+  async tryTake(): Promise<Delivery | null> {
+    for (;;) {
+      const look = await this.#look();
+      if (look.due.length === 0) return null;
+      for (const name of look.due) {
+        const delivery = await this.#claim(name, look);
+        if (delivery !== null) return delivery;
+      }
+    }
+  }
+
+  async take(): Promise<Delivery> {
+    const first = await this.#look();
+    const [name] = first.waiters.length === 0 ? first.due : [];
+    const direct = name === undefined ? null : await this.#claim(name, first);
+    if (direct !== null) return direct;
+    try {
+      for (;;) {
+        const delivery = await this.#step();
+        if (delivery !== null) return delivery;
+      }
+    } finally {
+      if (this.#own !== "") this.#remove(this.#own);
+    }
+  }
+
+  async #step(): Promise<Delivery | null> {
+    const look = await this.#look();
+    const rank = look.waiters.indexOf(this.#own);
+    if (rank < 0) {
+      await this.#join();
+      return null;
+    }
+    const name = look.due[rank] ?? (this.#stallLeftMs(look) <= 0 ? look.due[0] : undefined);
+    if (name === undefined) {
+      await (rank < FRONT
+        ? this.#watchQueue()
+        : this.#watchLine(look.waiters[rank - FRONT]!, rank));
+      // A node that was bad may have been repaired.
+      this.#bad.clear();
+      return null;
+    }
+    const delivery = await this.#claim(name, look);
+    if (delivery === null) return null;
+    this.#own = "";
+    // A consumer that was passed joins the line again when it runs.
+    if (look.due[rank] === undefined) this.#remove(look.waiters[0]!);
+    return delivery;
+  }
+
+  async #join(): Promise<void> {
+    const { place, signal, withFolders } = this.#parts;
+    const { client, claims } = place;
+    const options = { mode: "ephemeralSequential", protected: true } as const;
+    const join = () =>
+      client.create(joinPath(claims, WAITER_NAME), "", { ...options, ...requestOptions(signal) });
+    this.#own = baseName(await inAnySession(client, signal, () => withFolders(join)));
+  }
+
+  #watchQueue(): Promise<void> {
+    const { items, claims } = this.#parts.place;
+    return this.#sleep([items, claims], async (watch) => {
+      const look = await this.#list({ watch });
+      const rank = look.waiters.indexOf(this.#own);
+      const hasTurn = rank < 0 || rank < look.due.length;
+      return hasTurn ? 0 : Math.min(look.waitMs, this.#stallLeftMs(look));
+    });
+  }
+
+  /** The whole front may be stopped. So those behind it look now and then, the nearest first. */
+  #watchLine(ahead: string, rank: number): Promise<void> {
+    const { client, claims } = this.#parts.place;
+    const path = joinPath(claims, ahead);
+    return this.#sleep([path], async (watch) => {
+      return (await isThere(client, path, watch)) ? rank * STALL_MS : 0;
+    });
+  }
+
+  /** @param watchFor sets watches on `paths`, and returns the longest sleep. */
+  async #sleep(paths: string[], watchFor: (wake: () => void) => Promise<number>): Promise<void> {
+    const { place, signal } = this.#parts;
+    let timer: NodeJS.Timeout | undefined;
+    try {
+      await untilWoken(place.client, paths, signal, async (wake) => {
+        const waitMs = Math.min(await watchFor(wake), SLEEP_MS_MAX);
+        signal?.throwIfAborted();
+        if (waitMs > 0) timer = setTimeout(wake, waitMs);
+        return waitMs > 0;
+      });
+    } finally {
+      clearTimeout(timer);
+    }
+  }
+
+  /** Returns how long the first of the line may still leave the first item. */
+  #stallLeftMs({ due: [item], waiters: [waiter] }: Look): number {
+    const pair = `${waiter ?? ""}/${item ?? ""}`;
+    if (pair !== this.#stall.pair) this.#stall = { pair, sinceMs: performance.now() };
+    return item === undefined ? Infinity : this.#stall.sinceMs + STALL_MS - performance.now();
+  }
+
+  async #claim(name: string, { postponements }: Look): Promise<Delivery | null> {
+    const { place, reader, signal } = this.#parts;
+    const node = await reader.read(name, signal);
+    if (node === "bad") this.#bad.add(name);
+    if (typeof node === "string") return null;
+    const spent = [...(postponements.get(name) ?? []), ...(this.#own === "" ? [] : [this.#own])];
+    return claimItem(place, node, spent, signal);
+  }
+
+  #look(): Promise<Look> {
+    const { place, signal } = this.#parts;
+    return inAnySession(place.client, signal, () => this.#list(requestOptions(signal)));
+  }
+
+  async #list(options: ReadOptions): Promise<Look> {
+    const { place, reader, hasDelays, withFolders } = this.#parts;
+    const { client, items, claims } = place;
+    const [all, { children: side }] = await withFolders(() =>
+      Promise.all([client.getChildren(items, options), client.getChildren(claims, options)]),
+    );
+    const [nowMs, taken] = [Date.now(), new Set(side)];
+    const dueMs = new Map(reader.itemsAmong(all.children).map((name) => [name, 0]));
+    const postponements = new Map<string, string[]>();
+    for (const { name, item, dueMs: ownMs } of postponementsAmong(side)) {
+      const before = dueMs.get(item);
+      // A consumer of another library has taken the item.
+      if (before === undefined && ownMs <= nowMs) this.#remove(name);
+      if (before === undefined) continue;
+      dueMs.set(item, Math.max(before, ownMs));
+      postponements.set(item, [...(postponements.get(item) ?? []), name]);
+    }
+    const due: string[] = [];
+    let waitMs = Infinity;
+    for (const [name, ownMs] of dueMs) {
+      if (taken.has(name) || this.#bad.has(name)) continue;
+      const leftMs = Math.max(ownMs, hasDelays ? dueMsOf(name) : 0) - nowMs;
+      if (leftMs <= 0) due.push(name);
+      else waitMs = Math.min(waitMs, leftMs);
+    }
+    return { due: due.sort(), waitMs, waiters: waitersAmong(side), postponements };
+  }
+
+  #remove(name: string): void {
+    const { client, claims } = this.#parts.place;
+    void deleteForSure(client, joinPath(claims, name));
+  }
+}
