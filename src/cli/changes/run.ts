@@ -1,4 +1,4 @@
-/** Runs `ensemble changes`. */
+/** Prints the changes of a subtree until the command is stopped. */
 import { EnsembleError } from "../../base/index.ts";
 import { ZkError, hasCode, type ChangeSet } from "../../client/index.ts";
 import { formatHex } from "../../wire/index.ts";

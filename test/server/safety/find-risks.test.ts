@@ -30,6 +30,8 @@ ensemble.ssl.crlFile=${secret.crlFile}\n${secret.lines()}${secret.lines("ssl")}$
     tls: new ServerTls(config, systemTimers, nullLogger),
     nowMs: Date.now(),
     openNodes: { readable: 0, writable: 0, isRootOpen: false },
+    openHeirs: { count: 0, paths: [] },
+    votersWithoutInheritance: [],
     plainFiles: { history: [], auditLogs: [], problem: null },
     readableFiles: [],
     keyBesideData: null,

@@ -82,8 +82,8 @@ export const sessionMutations: readonly Mutation[] = [
     edits: [
       {
         file: "src/server/clients/client-connection.ts",
-        find: "} else if (this.#pending.length > 0) {",
-        replace: "} else if (this.#pending.length > 1_000_000) {",
+        find: "&& this.#pending.length === 0) {",
+        replace: ") {",
       },
     ],
   },
