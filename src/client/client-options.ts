@@ -152,8 +152,8 @@ export interface ChangesOptions extends RequestOptions {
   /** The `history` that came with that zxid. Other histories may have the same zxids. */
   readonly history?: string | null | undefined;
   /**
-   * How often to yield the newest zxid without changes, if others have written elsewhere. A stored
-   * zxid then does not grow too old while the subtree is quiet. @default never
+   * How often to yield the newest zxid without changes while the subtree is quiet. A stored zxid
+   * then does not grow too old. @default never
    */
   readonly progressMs?: number | undefined;
 }

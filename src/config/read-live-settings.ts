@@ -47,8 +47,8 @@ function readInheritingPaths(values: ConfigValues): string[] {
     ?.split(",")
     .map((text) => text.trim());
   const paths = [...new Set(texts)].sort();
-  // A blank is more likely a missing comma, or the start of a comment, than a part of a name.
-  if (!paths.every((path) => isValidPath(path) && !/\s/u.test(path))) {
+  // These are more likely wrong separators, a comment or a pattern than parts of a name.
+  if (!paths.every((path) => isValidPath(path) && !/[\s;*]/u.test(path))) {
     throw values.error(name, "paths with commas between them, such as /shop,/kafka");
   }
   return paths.filter((path) => !paths.some((top) => top !== path && isInSubtree(path, top)));

@@ -117,6 +117,8 @@ export class SettingsInForce {
     if (applied.length > 0 || String(awaitingRestart) !== String(this.#awaitingRestart)) {
       this.#changed({ applied, awaitingRestart });
     }
+    const known = new Set(this.#newest.warnings.map(({ message }) => message));
+    for (const { message } of next.warnings) if (!known.has(message)) this.#logger.warn(message);
     this.#awaitingRestart = awaitingRestart;
     this.#newest = next;
     this.#logger.info("Settings were reread", { applied, awaitingRestart });

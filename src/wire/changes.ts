@@ -68,6 +68,8 @@ export interface ChangeBatch {
   readonly position: bigint;
   /** Whether the reader must wait for an event before it asks again. */
   readonly isDrained: boolean;
+  /** Whether changes were left out, because the reader may not read them. */
+  readonly hasHidden: boolean;
   readonly txns: readonly ChangedTxn[];
 }
 
@@ -115,6 +117,7 @@ export function writeChangesReply(writer: JuteWriter, reply: ChangeBatch | Chang
   writer.writeString(reply.history);
   writer.writeLong(reply.position);
   writer.writeBool(reply.isDrained);
+  writer.writeBool(reply.hasHidden);
   writer.writeVector(reply.txns, ({ zxid, timeMs, changes }) => {
     writer.writeLong(zxid);
     writer.writeLong(BigInt(timeMs));
@@ -130,13 +133,13 @@ export function readChangesReply(reader: JuteReader): ChangeBatch | ChangesRefus
     return { code, reason: reader.readRequiredString("reason") };
   }
   const [history, position] = [reader.readString(), reader.readLong()];
-  const isDrained = reader.readBool();
+  const [isDrained, hasHidden] = [reader.readBool(), reader.readBool()];
   const readTxn = (): ChangedTxn => ({
     zxid: reader.readLong(),
     timeMs: reader.readLongNumber(),
     changes: reader.readVector(readChange, 8) ?? [],
   });
-  return { history, position, isDrained, txns: reader.readVector(readTxn, 20) ?? [] };
+  return { history, position, isDrained, hasHidden, txns: reader.readVector(readTxn, 20) ?? [] };
 }
 
 const TYPES = {

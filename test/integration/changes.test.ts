@@ -106,6 +106,7 @@ describe.each([
       "create /app/gone=a namesake",
       "delete /app/gone",
     ]);
+    expect(sets[0]?.hasHidden).toBe(true);
     expect(sets[0]?.changes[0]).toMatchObject({ acl: (await stranger.getAcl("/app/opened")).acl });
     expect(await readAll(client, "/app", { after })).toHaveLength(13);
     expect((await readAll(stranger, "/app", {})).map(brief)).toEqual([
@@ -229,6 +230,11 @@ test("what cannot be followed is an error, and a closed client or a signal ends 
   expect(await codeOf("/app", { after, history: "another" })).toBe("otherHistory");
   expect(await codeOf("/zookeeper", {})).toBe("badArguments");
   expect(() => client.changes("/app", { after: 5 as never })).toThrow(/bigint/u);
+  expect(() => client.changes("/app", { zxid: after } as never)).toThrow(/is 'after'/u);
+  let beats = 0;
+  for await (const { zxid } of client.changes("/app", { after, progressMs: 5 })) {
+    if (zxid === after && ++beats === 3) break;
+  }
   const stop = new AbortController();
   const stopped = client.changes("/app", { signal: stop.signal });
   await stopped.next();

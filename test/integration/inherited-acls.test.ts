@@ -40,6 +40,7 @@ test("open nodes below the paths get their parent's ACL, and the report names ol
   appendFileSync(file, "ensemble.acl.inherit=/shop, /shop/a,/kafka\n");
   await reload(server.adminPort!);
 
+  expect(await reported(server.adminPort!, "missing_inheriting_paths")).toMatch(/: \/kafka$/u);
   const own = [...shop, digestAcl("guest", "secret")];
   await client.create("/shop/a/b", "", { parents: "container", mode: "ephemeral" });
   await client.transaction().create("/shop/m", "", { acl: own }).create("/shop/m/n").commit();
@@ -91,6 +92,8 @@ test.each([
   "ensemble.acl.inherit=shop",
   "ensemble.acl.inherit=/shop/",
   "ensemble.acl.inherit=/shop /kafka",
+  "ensemble.acl.inherit=/shop;/kafka",
+  "ensemble.acl.inherit=/shop/*",
   "ensemble.reads=linearisable",
 ])("%s is refused", (line) => {
   const parse = () =>

@@ -280,3 +280,15 @@ test("between Ensemble servers, no multi is split and no value goes back", async
   expect(await west.nodes()).toEqual(await east.nodes());
   expect(mirror.problems()).toEqual([]);
 });
+
+test("what the source hides is copied or reported without the next full comparison", async () => {
+  const mirror = startMirror(east, west);
+  await mirror.reaches("following");
+  await east.client.setAcl("/app/c", creatorOnly);
+  await east.client.create("/app/c/child", "4");
+  await east.client.setAcl("/app/c", openAcl);
+  await mirror.caughtUp();
+  expect(await west.nodes()).toEqual({ ...nodes, "/app/c/child": "4" });
+  await east.client.create("/app/secret", "5", { acl: creatorOnly });
+  await soon(() => mirror.problems()).toEqual(["unreadable /app/secret"]);
+});

@@ -15,7 +15,7 @@ export interface ChangesFlags extends ConnectFlags, OutputFlags {
   readonly progress?: string;
 }
 
-const BEGIN_AGAIN = "Run the command without --after, and replace your copy by its snapshot";
+const BEGIN_AGAIN = "Run it without --after and --history, and replace your copy by its snapshot";
 
 export async function runChanges(
   path: string,
@@ -32,8 +32,8 @@ export async function runChanges(
   const output = new Output(flags, deps);
   const client = await connectByFlags(flags, deps.env, { renewSession: true });
   const forget = client.onState((state) => {
-    if (state === "disconnected") output.remark("The connection is lost; nothing will be skipped");
-    else if (state === "connected") output.remark(`Going on at ${client.server ?? ""}`);
+    if (state === "disconnected") output.remark("The connection is lost");
+    else if (state === "connected") output.remark(`Connected to ${client.server ?? ""}`);
   });
   const print = async (): Promise<void> => {
     for await (const set of client.changes(path, options)) {
@@ -52,8 +52,8 @@ export async function runChanges(
   }
 }
 
-function describe({ zxid, history, timeMs, isSnapshot, changes }: ChangeSet) {
-  return { zxid, history, time: timeMs === 0 ? null : timeText(timeMs), isSnapshot, changes };
+function describe({ zxid, history, timeMs, ...rest }: ChangeSet) {
+  return { zxid, history, time: timeMs === 0 ? null : timeText(timeMs), ...rest };
 }
 
 function toText({ zxid, time, isSnapshot, changes }: ReturnType<typeof describe>): string[] {

@@ -2,7 +2,7 @@
 import { FROM_NOW, isZooKeeperPath, joinPath } from "../../wire/index.ts";
 import type { Change } from "../../wire/index.ts";
 import { changesRules } from "../argument-rules.ts";
-import { checkOptions } from "../arguments.ts";
+import { checkOptions, is } from "../arguments.ts";
 import type { Caller } from "../caller.ts";
 import type { ChangesOptions, RequestOptions } from "../client-options.ts";
 import type { AclAndStat, ChildrenAndStat, DataAndStat } from "../replies.ts";
@@ -21,6 +21,8 @@ export interface ChangeSet {
   readonly timeMs: number;
   /** Whether it creates the whole subtree as it was at `zxid`, parents first. */
   readonly isSnapshot: boolean;
+  /** Whether the loop has left out changes lately, because this client may not read them. */
+  readonly hasHidden: boolean;
   readonly changes: readonly Change[];
 }
 
@@ -45,7 +47,9 @@ export function followChanges(
   options: ChangesOptions,
 ): AsyncGenerator<ChangeSet, void, undefined> {
   checkPath(FOLLOW, reading.path);
-  checkOptions(FOLLOW, options, changesRules, reading.path);
+  // A pass has its position under this name, and a snapshot in its place would go unnoticed.
+  const zxid = is.where("none: the option is 'after'", () => false);
+  checkOptions(FOLLOW, options, { ...changesRules, ...{ zxid } }, reading.path);
   return changeSets(reading, options);
 }
 
@@ -58,19 +62,20 @@ async function* changeSets(
   const source = new ChangeSource(reading.caller, reading.path, from, options);
   try {
     if (after === undefined) yield await readSnapshot(reading, source, options);
-    for (let [toldZxid, toldAtMs] = [-1n, -Infinity]; ;) {
+    for (let [toldAtMs, hasHidden] = [-Infinity, false]; ;) {
       const batch = await source.pull();
-      const common = { history: batch.history, isSnapshot: false };
-      for (const txn of batch.txns) {
+      const sets = [...batch.txns];
+      if (performance.now() - toldAtMs >= (progressMs ?? NaN)) {
+        toldAtMs = performance.now();
+        const isTold = sets.at(-1)?.zxid === batch.position;
+        if (!isTold) sets.push({ zxid: batch.position, timeMs: 0, changes: [] });
+      }
+      hasHidden ||= batch.hasHidden;
+      for (const set of sets) {
         signal?.throwIfAborted();
-        toldZxid = txn.zxid;
-        yield { ...txn, ...common };
+        yield { ...set, history: batch.history, isSnapshot: false, hasHidden };
       }
-      const isDue = performance.now() - toldAtMs >= (progressMs ?? NaN);
-      if (isDue && batch.position > toldZxid) {
-        [toldZxid, toldAtMs] = [batch.position, performance.now()];
-        yield { zxid: batch.position, timeMs: 0, changes: [], ...common };
-      }
+      hasHidden &&= sets.length === 0;
       await source.sleepAfter(batch, progressMs);
     }
   } catch (error) {
@@ -101,7 +106,8 @@ async function readSnapshot(
     for (const { changes } of batch.txns) for (const change of changes) replay(change, nodes);
     if (batch.position >= endZxid) {
       const changes = [...nodes.values()].sort((one, other) => (one.path < other.path ? -1 : 1));
-      return { zxid: batch.position, history: batch.history, timeMs: 0, isSnapshot: true, changes };
+      const { position: zxid, history } = batch;
+      return { zxid, history, timeMs: 0, isSnapshot: true, hasHidden: false, changes };
     }
     await source.sleepAfter(batch);
   }

@@ -34,6 +34,14 @@ export const DATA_RULES: readonly SafetyRule[] = [
     advice: "Close them with the shell's 'setAcl -R', because only new nodes inherit",
   },
   {
+    code: "missing_inheriting_paths",
+    find: ({ openHeirs: { missing }, openNodes }) =>
+      openNodes !== null &&
+      missing.size > 0 &&
+      `ensemble.acl.inherit names paths without a node: ${[...missing].join(", ")}`,
+    advice: "Correct the paths, or create the nodes with their ACLs",
+  },
+  {
     code: "uneven_inheritance",
     find: ({ votersWithoutInheritance: ids }) =>
       ids.length > 0 &&

@@ -22,14 +22,18 @@ export class OpenHeirs {
   count = 0;
   /** The first few. */
   readonly paths: string[] = [];
+  /** The paths of the setting that have no node. */
+  readonly missing: Set<string>;
   readonly #tops: readonly string[];
 
   constructor(tops: readonly string[]) {
     this.#tops = tops;
+    this.missing = new Set(tops);
   }
 
   /** Takes any node, with the permissions that everybody has on it. */
   note(path: string, perms: number): void {
+    this.missing.delete(path);
     if (perms !== Perms.all || isZooKeeperPath(path)) return;
     if (!this.#tops.some((top) => isInSubtree(path, top))) return;
     if (this.count++ < NAMED_MAX) this.paths.push(path);
@@ -91,6 +95,7 @@ export class Inheritance {
     const found = new OpenHeirs(tops);
     let visited = 0;
     for (const top of tops) {
+      if (tree.getNode(top) !== undefined) found.missing.delete(top);
       for (const node of tree.table.walk(top)) {
         const perms = publicPerms(tree.aclOf(node));
         if (perms === Perms.all) found.note(node.path || "/", perms);

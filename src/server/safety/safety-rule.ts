@@ -24,7 +24,11 @@ export interface SafetyFacts extends FileFacts {
   /** Null when the tree is not known. */
   readonly openNodes: OpenNodes | null;
   /** The open nodes that `ensemble.acl.inherit` covers. */
-  readonly openHeirs: { readonly count: number; readonly paths: readonly string[] };
+  readonly openHeirs: {
+    readonly count: number;
+    readonly paths: readonly string[];
+    readonly missing: ReadonlySet<string>;
+  };
   /** The other voters that lack this server's value of that key, or have not told it. */
   readonly votersWithoutInheritance: readonly bigint[];
   /** Open links with other servers that have no TLS. */

@@ -71,6 +71,11 @@ export class Copier {
     this.#backlog.add(place, false);
   }
 
+  /** Lets the next visit to a place lead to everything below it. */
+  deepen(place: string): void {
+    this.#deep.add(place);
+  }
+
   doubts(place: string): boolean {
     return this.#doubted.has(place);
   }

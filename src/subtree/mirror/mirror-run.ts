@@ -123,12 +123,12 @@ export class MirrorRun {
       writer.commit(state.toWrite("progress", status.progress()));
     // The events of earlier writes come before the answer to a sync.
     const catchUp = (): Promise<void> =>
-      status.measure(() =>
-        client
-          .sync()
-          .then(awaitReplay)
-          .then(() => copier.settled()),
-      );
+      status.measure(async () => {
+        await client.sync();
+        await awaitReplay();
+        await replay?.findHidden();
+        await copier.settled();
+      });
     void this.#repeat(PUBLISH_MS, publish);
     await catchUp();
     if (replay !== null) copier.awaitReplay = awaitReplay;

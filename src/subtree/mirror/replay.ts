@@ -19,6 +19,8 @@ const GROUP_BYTES = 256 * 1024;
 const MULTI_BYTES_MAX = 1_000_000;
 /** What a change takes besides its path and data, with its receipt. */
 const CHANGE_BYTES = 400;
+/** Hidden nodes may be excluded ones, or gone already. So searches get this share of the time. */
+const SEARCH_SHARE = 0.1;
 const WAITING_MAX = 256;
 
 /** What a group of transactions has made of a node. */
@@ -36,6 +38,8 @@ export class Replay {
   /** The copier deals with the transactions up to this one; null for all. */
   #fromZxid: bigint | null = null;
   #doneZxid = -1n;
+  #hasHidden = false;
+  #searchAtMs = 0;
   #reaching: { readonly zxid: bigint; readonly resolve: () => void }[] = [];
 
   constructor(parts: CopierParts, copier: Copier) {
@@ -46,6 +50,7 @@ export class Replay {
   /** Rejects as `changes` does. */
   async follow(changes: AsyncIterable<ChangeSet>): Promise<void> {
     for await (const set of changes) {
+      this.#hasHidden ||= set.hasHidden;
       this.#waiting.push(set);
       this.#working ??= this.#work();
       if (this.#waiting.length >= WAITING_MAX) await this.#working;
@@ -62,6 +67,16 @@ export class Replay {
     if (zxid <= this.#doneZxid) return;
     const reached = new Promise<void>((resolve) => this.#reaching.push({ zxid, resolve }));
     await unlessAborted(this.#parts.ending.signal, reached);
+  }
+
+  /** Looks for the nodes whose changes the source has left out, unless problems are reported. */
+  async findHidden(): Promise<void> {
+    const startMs = performance.now();
+    const isKnown = this.#parts.status.troubledPlaces().length > 0;
+    if (!this.#hasHidden || isKnown || startMs < this.#searchAtMs) return;
+    this.#hasHidden = false;
+    await this.#copier.rescan();
+    this.#searchAtMs = startMs + (performance.now() - startMs) / SEARCH_SHARE;
   }
 
   async #work(): Promise<void> {
@@ -97,6 +112,8 @@ export class Replay {
     const place = placeIn(this.#parts.options.source.root, change.path);
     if (place === null || !this.#parts.reader.covers(place)) return;
     if (!isOwn || change.type === "setAcl") {
+      // What happened below a closed node was hidden.
+      if (change.type === "setAcl") this.#copier.deepen(place);
       this.#copier.add(place, change.type !== "setData");
       return;
     }

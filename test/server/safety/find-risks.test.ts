@@ -30,7 +30,7 @@ ensemble.ssl.crlFile=${secret.crlFile}\n${secret.lines()}${secret.lines("ssl")}$
     tls: new ServerTls(config, systemTimers, nullLogger),
     nowMs: Date.now(),
     openNodes: { readable: 0, writable: 0, isRootOpen: false },
-    openHeirs: { count: 0, paths: [] },
+    openHeirs: { count: 0, paths: [], missing: new Set() },
     votersWithoutInheritance: [],
     plainFiles: { history: [], auditLogs: [], problem: null },
     readableFiles: [],

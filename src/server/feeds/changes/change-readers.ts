@@ -46,7 +46,8 @@ export class ChangeReaders {
     if (known !== undefined) known.isAsleep = false;
     const goesOn = known?.path === path && known.toldZxid === after;
     if (known !== undefined && !goesOn) this.#forget(known);
-    if (path === null) return { history: null, position: after, isDrained: true, txns: [] };
+    if (path === null)
+      return { history: null, position: after, isDrained: true, hasHidden: false, txns: [] };
     const access = new FeedAccess(client.authInfo, this.#config.skipAcl);
     const refusal = this.#refusalOf({ ...request, path }, access, !goesOn);
     if (refusal !== undefined) return refusal;
@@ -131,7 +132,7 @@ export class ChangeReaders {
       this.#forget(reader);
       return refusal;
     }
-    const txns = this.#take(reader, access);
+    const taken = this.#take(reader, access);
     if (reader.source === undefined && reader.refusal === undefined && !reader.isFull) {
       if (reader.position >= tree.lastProcessedZxid) this.#goLive(reader);
       else this.#behind.add(reader);
@@ -140,26 +141,32 @@ export class ChangeReaders {
     if (isEmpty) reader.toldZxid = reader.position;
     reader.isAsleep = isEmpty && reader.refusal === undefined;
     reader.pulledAtMs = turns.nowMs();
-    return { history: peer.historyId, position: reader.toldZxid, isDrained: reader.isAsleep, txns };
+    return {
+      history: peer.historyId,
+      position: reader.toldZxid,
+      isDrained: reader.isAsleep,
+      ...taken,
+    };
   }
 
-  #take(reader: ChangeReader, access: FeedAccess): ChangedTxn[] {
+  #take(reader: ChangeReader, access: FeedAccess): Pick<ChangeBatch, "txns" | "hasHidden"> {
     const { path: top } = reader;
     const txns: ChangedTxn[] = [];
+    let hasHidden = false;
     for (let bytes = 0; bytes < BATCH_BYTES;) {
       const txn = reader.shift();
       if (txn === undefined) break;
       const { zxid, timeMs } = txn;
-      const changes = txn.changes
-        .filter(({ path }) => isInSubtree(path, top))
-        .flatMap((change) => access.shown(change, zxid, top, this.#replica.tree) ?? []);
+      const own = txn.changes.filter(({ path }) => isInSubtree(path, top));
+      const changes = own.flatMap((one) => access.shown(one, zxid, top, this.#replica.tree) ?? []);
+      hasHidden ||= changes.length < own.length;
       if (changes.length > 0) txns.push({ zxid, timeMs, changes });
       reader.toldZxid = zxid;
       bytes += txn.bytes;
     }
     // It goes to the end of the line for `#makeRoom`.
     if (this.#queues.holders.delete(reader)) this.#queues.holders.add(reader);
-    return txns;
+    return { txns, hasHidden };
   }
 
   #goLive(reader: ChangeReader): void {
