@@ -243,8 +243,7 @@ export class Peer {
 
   receiveNotification(from: bigint, notification: Notification): void {
     if (this.#isFenced()) return;
-    const isGivenUp = from === this.leaderSid && notification.state === PeerState.looking;
-    if (isGivenUp && this.joinIdleMs > this.#context.timing.tickMs)
+    if (from === this.leaderSid && this.#search.isGivenUp(notification, this.joinIdleMs))
       this.stepDown("The leader has given up");
     if (this.#role === undefined) {
       this.#search.receive(from, notification);

@@ -3,7 +3,7 @@
  * docs/internals/protocol.md.
  */
 import { expect, test } from "vitest";
-import { PacketType } from "../../src/wire/index.ts";
+import { PacketType, PeerState } from "../../src/wire/index.ts";
 import { ScriptedPeer, activeFollower, entryOf, followerAt, int, z } from "./scripted-peer.ts";
 
 /** Returns a follower in synchronisation. It has accepted epoch 2 and received a DIFF. */
@@ -235,6 +235,19 @@ test("a follower dials its leader again after a failure, until its attempts are 
     expect(peer.wait(60).dials).toEqual([`3 as ${link + 2}`]);
   }
   expect(peer.closed(39).events).toEqual(["looking not serving"]);
+});
+
+test("a follower leaves at once if the server that claimed the lead is looking again", () => {
+  const peer = new ScriptedPeer();
+  peer.vote(3, { leader: 3, state: PeerState.leading });
+  expect(peer.vote(2, { leader: 3, state: PeerState.following }).peer.role).toBe("following");
+  expect(peer.vote(3, { leader: 3, round: 2 }).events).toContain("looking not serving");
+});
+
+test("a follower waits for an elected server that has not ended its election yet", () => {
+  const peer = new ScriptedPeer();
+  peer.vote(3, { leader: 3 }).vote(2, { leader: 3 });
+  expect(peer.vote(3, { leader: 3 }).peer.role).toBe("following");
 });
 
 test("a link that opens after it was given up is closed", () => {

@@ -31,8 +31,10 @@ export class OtherVoters {
     this.#context = context;
   }
 
+  /** Begins anew after a role. Call it while `hasServed` is still the role's. */
   clear(hasLedInVain: boolean): void {
-    this.#ledInVainMs = hasLedInVain ? this.#context.nowMs : -Infinity;
+    if (hasLedInVain) this.#ledInVainMs = this.#context.nowMs;
+    else if (this.#context.hasServed) this.#ledInVainMs = -Infinity;
     this.#heard.clear();
   }
 

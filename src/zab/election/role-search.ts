@@ -38,7 +38,7 @@ export class RoleSearch {
   #beginAtMs = 0;
   #rejectionCount = 0;
   /** The result of the last search. */
-  #found = { leader: 0n, atMs: 0 };
+  #found = { leader: 0n, atMs: 0, hasClaimed: false };
   #failedJoins: FailedJoins | undefined;
 
   constructor(context: PeerContext) {
@@ -115,6 +115,16 @@ export class RoleSearch {
     else this.keep(from, notification);
   }
 
+  /**
+   * Whether a vote of the leader that this server is joining shows that it has given up. One that
+   * has not claimed the lead yet may be about to end its election, so it gets a tick for that.
+   */
+  isGivenUp({ state }: Notification, joinIdleMs: number): boolean {
+    const { hasServed, timing } = this.#context;
+    if (state !== PeerState.looking) return false;
+    return joinIdleMs > timing.tickMs || (this.#found.hasClaimed && !hasServed);
+  }
+
   /** Gives way to another branch, if a person has decided so. Call it only with an idle disk. */
   giveWay(): void {
     if (this.#others.giveWay()) this.#isElecting = false;
@@ -140,7 +150,10 @@ export class RoleSearch {
    */
   advance(isDiskIdle: boolean): Candidate | undefined {
     const found = this.#find(isDiskIdle);
-    if (found !== undefined) this.#found = { leader: found.leader, atMs: this.#context.nowMs };
+    if (found === undefined) return undefined;
+    const { winner } = this.#election;
+    const hasClaimed = found === winner && winner.state !== PeerState.looking;
+    this.#found = { leader: found.leader, atMs: this.#context.nowMs, hasClaimed };
     return found;
   }
 
