@@ -5,11 +5,12 @@
 import { createServer } from "node:net";
 import { nullLogger, type Clock } from "../base/index.ts";
 import type { ServerConfig } from "../config/index.ts";
-import { checkDataFolders, readServerKeys } from "../storage/index.ts";
+import { checkDataFolders, peekVolume, readServerKeys } from "../storage/index.ts";
 import { checkTokenKeys, openKerberos, openPeerMechanism } from "./auth/index.ts";
 import { RateLimitedLog } from "./limits/index.ts";
 import { listen } from "./net/endpoint.ts";
 import { ListenError } from "./net/listen-error.ts";
+import { withId } from "./replica/volume.ts";
 import { ServerTls, probeMembers } from "./tls/index.ts";
 import { checkWorkers } from "./workers/index.ts";
 
@@ -23,6 +24,10 @@ export async function checkSurroundings(config: ServerConfig, clock: Clock): Pro
   const { dataDir, dataLogDir, dataDirAutocreate: createFolders } = config;
   const keys = readServerKeys(config.diskEncryption);
   await checkDataFolders({ dataDir, dataLogDir, createFolders, keys });
+  if (config.ensembleId !== null) {
+    const volume = await peekVolume(config);
+    if (volume !== null) withId(volume, config.ensembleId, dataDir);
+  }
   checkWorkers(config);
   const tls = new ServerTls(config, clock, nullLogger);
   const loginWarnings = await checkLogins(config, clock, tls);

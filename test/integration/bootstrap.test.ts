@@ -3,6 +3,7 @@
  * get the data from the servers that still have it. If too few have it, no quorum forms, and every
  * server reports why.
  */
+import { spawnSync } from "node:child_process";
 import { appendFileSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { afterEach, describe, expect, test } from "vitest";
@@ -130,5 +131,8 @@ describe("An ensemble with explicit bootstrap", () => {
     await eventually("the server gives up", () => ensemble.process(1).hasExited());
     const [last] = ensemble.log(1).filter(({ level }) => level === "error");
     expect(JSON.stringify(last)).toContain("belongs to ensemble 'another'");
+    const checked = spawnSync("bin/ensemble", ["server", "--check", zooCfgPath]);
+    expect(checked.status).not.toBe(0);
+    expect(String(checked.stderr)).toContain("belongs to ensemble 'another'");
   });
 });

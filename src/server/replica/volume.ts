@@ -90,8 +90,12 @@ function withLoss(volume: VolumeRecord, found: FoundDisk, start: Start): VolumeR
   return { ...volume, isIncomplete: true };
 }
 
-/** Gives the configured id to a disk that has none. */
-function withId(volume: VolumeRecord, ensembleId: string, dataDir: string): VolumeRecord {
+/**
+ * Gives the configured id to a disk that has none.
+ *
+ * @throws StorageError `wrong-ensemble` if it has another one.
+ */
+export function withId(volume: VolumeRecord, ensembleId: string, dataDir: string): VolumeRecord {
   const { ensembleId: onDisk, isIdSettled } = volume;
   if (onDisk !== null && onDisk !== ensembleId && isIdSettled) {
     throw new StorageError(
