@@ -249,3 +249,28 @@ test("the server reports probes, metrics and the status", async () => {
   expect((await get("/other")).status).toBe(404);
   await server.close();
 });
+
+test.each([
+  ["its base", /\/base\//u, 11_000],
+  ["a segment", /\/log\//u, 11 * MINUTE_MS],
+  ["everything", /./u, 11_000],
+])("an archive that has lost %s is not ready, and gets a new base", async (_, lost, afterMs) => {
+  let problems: string[] = [];
+  const look = start({
+    createBase: async () => {
+      problems = status.findProblems();
+      await history.addBase();
+      const { bases } = await openArchive(history.store, "demo");
+      return { ensemble: "demo", manifest: bases.at(-1)! };
+    },
+  });
+  follow();
+  await look();
+  for (const name of history.store.objects.keys())
+    if (lost.test(name)) await history.store.remove(name);
+  nowMs += afterMs;
+  receive({ kind: "archived", zxid: history.zxid, timeMs: history.timeMs, atMs: nowMs });
+  expect([...(await look()), ...(await look())]).toEqual(["base"]);
+  expect(problems).toEqual(["Objects of the archive are gone: it needs a base"]);
+  expect(status.findProblems()).toEqual([]);
+});

@@ -103,13 +103,14 @@ test("an archiver that cannot write asks the leader for all data less and less o
   s3.fault = (request, response) => {
     if (request.method !== "PUT" || request.url?.includes("/base/") !== true) return false;
     tries.push(performance.now());
-    refuse(response, 403, "AccessDenied");
+    // A lack of rights would end it at once.
+    refuse(response, 400, "InvalidRequest");
     return true;
   };
   const archive = `s3://backups/denied?endpoint=${s3.endpoint}`;
   const servers = ensemble.connectString();
   const archiver = new CommandRun(folder, "backup", "archive", archive, "-s", servers);
-  await archiver.match(/^Not archiving, trying again: Cannot write .* HTTP 403 AccessDenied/mu);
+  await archiver.match(/^Not archiving, trying again: Cannot write .* HTTP 400 InvalidRequest/mu);
   await eventually("it has tried three times", () => Promise.resolve(tries.length >= 3));
   s3.fault = () => false;
   const [first = 0, second = 0, third = 0] = tries;

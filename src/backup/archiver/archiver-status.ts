@@ -2,6 +2,7 @@
  * The state of an archiver's work, from its events and from the archive. Probes, Prometheus and the
  * operator read it.
  */
+import { posix } from "node:path";
 import {
   describeStreak,
   extendStreak,
@@ -22,7 +23,7 @@ import {
 } from "../archive/restorable-moments.ts";
 import { BackupError } from "../backup-error.ts";
 import { isFuture, type Moment } from "../names/moment.ts";
-import type { ArchiveStore } from "../stores/store.ts";
+import { listNames, type ArchiveStore } from "../stores/store.ts";
 import type { ArchiverEvent } from "./archiver.ts";
 import type { ArchiverTask, UpkeepEvent } from "./upkeep-event.ts";
 
@@ -68,6 +69,8 @@ export class ArchiverStatus {
   #logFrom = 0n;
   #base: Manifest | null = null;
   #needsNewKeys = false;
+  /** The readings in a row in which the newest moment could not be restored. */
+  #brokenCount = 0;
   #verifiedMs: number | null = null;
   #end: Moment | null = null;
   #completeMs: number | null = null;
@@ -104,9 +107,14 @@ export class ArchiverStatus {
     return this.#base;
   }
 
-  /** True if one of today's keys cannot restore the newest moment. */
-  get needsNewKeys(): boolean {
-    return this.#needsNewKeys;
+  /** True if the newest moment cannot be restored, or not with each of today's keys. */
+  get needsNewBase(): boolean {
+    return this.#needsNewKeys || this.#isBroken;
+  }
+
+  /** One listing may miss segments that are being merged. */
+  get #isBroken(): boolean {
+    return this.#brokenCount > 1;
   }
 
   /** When the last good drill began, in ms; null if that is unknown. */
@@ -182,6 +190,7 @@ export class ArchiverStatus {
   /** Reads the archive again. @throws BackupError or FileError */
   async refresh(): Promise<void> {
     if (this.#ensemble === null) return;
+    const written = this.#base === null ? 0n : (this.#end?.zxid ?? 0n);
     const archive = await openArchive(this.#store, this.#ensemble);
     if (archive.ensemble !== this.#ensemble) return;
     const base = usableBases(archive).at(-1);
@@ -193,9 +202,18 @@ export class ArchiverStatus {
     if (base !== undefined) this.#count(base, this.#end);
     this.#ranges = findRanges(archive);
     this.#errors.delete("status");
-    this.#isOutdated = false;
     const end = this.#ranges.at(-1)?.to;
+    this.#brokenCount = (end?.zxid ?? 0n) < written ? this.#brokenCount + 1 : 0;
+    this.#isOutdated = this.#brokenCount === 1;
     if (end !== undefined && end.zxid > (this.#end?.zxid ?? 0n)) this.#advance(end);
+  }
+
+  /** Looks whether somebody has removed the newest base, which costs less than `refresh`. */
+  async checkBase(): Promise<void> {
+    if (this.#base === null || this.#isBroken) return;
+    const parts = partsOf(this.#base).map(({ name }) => name);
+    const found = await listNames(this.#store, posix.dirname(this.#base.snapshot.name));
+    if (!parts.every((name) => found.includes(name))) this.#isOutdated = true;
   }
 
   report(): ArchiverReport {
@@ -233,6 +251,8 @@ export class ArchiverStatus {
     if (this.#errors.has("archive")) return [`Not archiving${failing("archive")}`];
     if (!this.#isFollowing) return ["The archiver does not follow the ensemble yet"];
     if (this.#base === null) return [`No usable base is known yet${failing("status")}`];
+    if (this.#isBroken)
+      return [`Objects of the archive are gone: it needs a base${failing("base")}`];
     if (this.#needsNewKeys)
       return [`The new key can restore nothing before the next base${failing("base")}`];
     const lag = this.lagSeconds ?? 0;
@@ -262,6 +282,7 @@ export class ArchiverStatus {
   #forget(): void {
     this.#ranges = [];
     this.#base = null;
+    this.#brokenCount = 0;
     this.#verifiedMs = null;
     this.#end = null;
     this.#newCount = 0;

@@ -36,6 +36,9 @@ export interface UpkeepOptions {
 
 /** Pause between two looks at the clock and the archive's size, in ms. */
 const LOOK_MS = 1000;
+/** Pauses between two looks at the newest base, and at all objects, in ms. */
+const CHECK_BASE_MS = 10_000;
+const CHECK_ALL_MS = 10 * 60_000;
 /** Pause before another try to make a base, in ms. */
 const BASE_RETRY_MS = 15 * 60_000;
 /** Pause before another try to read the archive, in ms. */
@@ -64,6 +67,7 @@ export class Upkeep {
   /** When to try again to make a base; null if the last try succeeded. */
   #baseRetryMs: number | null = null;
   #readRetryMs = 0;
+  #checkedMs: { base: number; all: number } | undefined;
   /** When this archiver last made a drill or a base, in ms. */
   #renewedMs = 0;
 
@@ -90,6 +94,7 @@ export class Upkeep {
   async look(signal: AbortSignal): Promise<void> {
     const { ensemble } = this.#status;
     if (ensemble === null) return;
+    await this.#checkArchive();
     await this.#readArchive();
     if (!this.#isDue()) return;
     const isRenewed = await this.#renewBase(ensemble, signal);
@@ -98,6 +103,20 @@ export class Upkeep {
     this.#renewedMs = this.#options.clock.wallMs();
     if (isRenewed) await this.#prune(ensemble);
     await this.#readArchive();
+  }
+
+  /** People and their rules for buckets remove objects, too. */
+  async #checkArchive(): Promise<void> {
+    const nowMs = this.#options.clock.monotonicMs();
+    const checked = (this.#checkedMs ??= { base: nowMs, all: nowMs });
+    if (nowMs - checked.all >= CHECK_ALL_MS) {
+      checked.all = checked.base = nowMs;
+      await this.#try("status", () => this.#status.refresh());
+    } else if (nowMs - checked.base >= CHECK_BASE_MS) {
+      checked.base = nowMs;
+      // A store that is away shows in the archiving itself.
+      await this.#status.checkBase().catch(() => undefined);
+    }
   }
 
   async #readArchive(): Promise<void> {
@@ -113,7 +132,7 @@ export class Upkeep {
     if (base === null) return false;
     const nowMs = clock.wallMs();
     if (this.#baseRetryMs !== null) return !isWaiting(this.#baseRetryMs, BASE_RETRY_MS, nowMs);
-    if (this.#status.needsNewKeys) return true;
+    if (this.#status.needsNewBase) return true;
     if (schedule !== null) {
       // A time that passed while no archiver ran is made up for.
       this.#slotMs ??= schedule.nextMs(Math.min(nowMs, Math.max(base.timeMs, verifiedMs ?? 0)));
@@ -137,7 +156,7 @@ export class Upkeep {
     const { newCount } = this.#status;
     // Where nothing is removed, a base for each day would cost more than the log.
     const isBaseOptional = schedule === null && retention === null && newCount < baseAfter;
-    if (this.#status.needsNewKeys) return this.#createBase();
+    if (this.#status.needsNewBase) return this.#createBase();
     if (drill === null) return newCount === 0 || isBaseOptional || this.#createBase();
     const isDrilled = await this.#try("drill", async () => {
       const { manifest, warnings } = await drill({ ensemble, isBaseOptional }, signal);
