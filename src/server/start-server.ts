@@ -213,6 +213,7 @@ async function startOn(storage: Storage, context: MemberContext): Promise<Runnin
   const reach = new PeerReach(context.sasl ?? context.gate, context);
   const replica: Replica = createReplica(loaded, { ...parts, gate: reach.transport }, processor);
   processor.attach(replica);
+  processor.leadership.findUnreachable = () => reach.closedVoters;
   const metricsService = createMetricsService({ ...parts, processor, replica, fileWatch });
   facts.attach({
     replica,

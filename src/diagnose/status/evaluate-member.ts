@@ -45,9 +45,24 @@ export function evaluateMember(probe: Probe, observation: Observation): Verdict 
   if (isInSync === true) {
     return { problem: isRefusal(problem) ? problem : "unreachable", detail, isInSync };
   }
+  if (problem === "connectionRefused" && isHiddenLeader(probe, observation)) {
+    return { problem: "unreachable", detail, isInSync: null };
+  }
   const isStopped =
     problem === "connectionRefused" || (problem === "noAddress" && isInSync === false);
   return isStopped ? out("connectionRefused", detail) : { problem, detail, isInSync };
+}
+
+/**
+ * A follower notices the end of its leader at once. So if one serves, the only absent voter runs.
+ */
+function isHiddenLeader(probe: Probe, observation: Observation): boolean {
+  const others = observation.probes.filter((each) => each !== probe && isVoter(each, observation));
+  const reports = others.map(reportOf);
+  return (
+    reports.every((report) => report?.hasDetails === true && report.mode !== "leader") &&
+    reports.some((report) => report?.mode === "follower")
+  );
 }
 
 /** Whether a member has a vote, as far as anybody has reported. */

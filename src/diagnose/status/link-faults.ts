@@ -29,9 +29,13 @@ export function findLinkFault(
   const list = (name: (link: Link) => string): string => [...new Set(shown.map(name))].join(", ");
   const who = outgoing.length > 0 ? "It" : `Server ${list(({ from }) => String(from.member.id))}`;
   const ports = list(({ kind, address }) => `${address} (${kind} port)`);
+  const isAlone = outgoing.length === 0 && shown.every(({ from }) => from === first.from);
+  const hasWitness = probes.filter((one) => reportOf(one)?.hasDetails === true).length > 2;
+  const doubt = ". No other server reports this, so check that server's names and firewall too";
+  const detail = `${who} cannot connect to ${ports}: ${(shown[0] ?? first).text}`;
   return {
     problem: first.problem,
-    detail: `${who} cannot connect to ${ports}: ${(shown[0] ?? first).text}`,
+    detail: isAlone && hasWitness ? detail + doubt : detail,
   };
 }
 

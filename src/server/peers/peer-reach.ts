@@ -80,6 +80,11 @@ export class PeerReach {
     });
   }
 
+  /** The servers among these whose quorum port it is. */
+  get closedVoters(): bigint[] {
+    return this.failures.flatMap(({ id, kind }) => (kind === "quorum" ? BigInt(id) : []));
+  }
+
   /** @param isCurrent is false for the vote of ZooKeeper, or of Ensemble up to 0.2.0. */
   heard(sid: bigint, isCurrent: boolean): void {
     if (isCurrent) {

@@ -5,10 +5,13 @@
  */
 import type { Clock, Logger } from "../../base/index.ts";
 import { PacketType, zxidCounter } from "../../wire/index.ts";
-import type { HandOverFailure, HandOverProblem, PeerEvent } from "../../zab/index.ts";
+import type { HandOverFailure, HandOverProblem, Peer, PeerEvent } from "../../zab/index.ts";
 import type { ClientPause } from "../clients/client-pause.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { RequestRouter } from "./request-router.ts";
+
+/** `unreachable`: the target is in sync, but its own quorum port cannot be reached. */
+type Refusal = HandOverProblem | "not-leading" | "unreachable";
 
 /** The outcome of a request to hand over. */
 export type HandOverOutcome =
@@ -16,7 +19,7 @@ export type HandOverOutcome =
   /** The hand-over did not begin: the problem, and the current leader, if there is one. */
   | {
       readonly kind: "refused";
-      readonly problem: HandOverProblem | "not-leading";
+      readonly problem: Refusal;
       readonly leader: bigint | undefined;
     }
   /** The hand-over began but failed: this server still leads, or it knows of no leader. */
@@ -45,6 +48,8 @@ const LATE_COUNTER = 2 ** 32 - 2 ** 22;
 const RETRY_MS = 5000;
 
 export class Leadership {
+  /** Returns the voters whose quorum port this server fails to reach. Nobody could follow them. */
+  findUnreachable: () => readonly bigint[] = () => [];
   readonly #options: LeadershipOptions;
   #settle: ((leader: bigint | undefined) => void) | undefined;
   #nextTryAtMs = 0;
@@ -66,11 +71,11 @@ export class Leadership {
     const { replica, hold, clock, logger } = this.#options;
     const { peer } = replica;
     const { leader, leaderSid } = peer;
-    const refused = (problem: HandOverProblem | "not-leading"): HandOverOutcome => {
+    const refused = (problem: Refusal): HandOverOutcome => {
       return { kind: "refused", problem, leader: peer.isServing ? leaderSid : undefined };
     };
     if (leader === undefined) return refused("not-leading");
-    const problem = leader.handOver.begin(target, stays);
+    const problem = this.#begin(leader, target, stays);
     if (problem !== undefined) return refused(problem);
     const startedAtMs = clock.monotonicMs();
     replica.schedule();
@@ -123,6 +128,19 @@ export class Leadership {
     } else if (event.kind === "role" && event.serving) {
       this.#settle?.(event.leader);
     }
+  }
+
+  #begin(
+    { handOver }: NonNullable<Peer["leader"]>,
+    target: bigint | undefined,
+    stays: boolean,
+  ): Refusal | undefined {
+    const learners = Array.from(this.#options.replica.peer.learners(), ({ sid }) => sid);
+    const closed = this.findUnreachable().filter((sid) => learners.includes(sid));
+    if (target !== undefined && closed.includes(target)) return "unreachable";
+    if (target !== undefined || closed.length === 0) return handOver.begin(target, stays);
+    const open = learners.filter((sid) => !closed.includes(sid));
+    return open.some((sid) => handOver.begin(sid) === undefined) ? undefined : "no-candidate";
   }
 
   #nextLeader(): Promise<bigint | undefined> {

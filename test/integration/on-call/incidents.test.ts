@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { TestAuthority } from "../../support/certificates.ts";
 import { diskFaultsIn, type DiskFaults } from "../../support/disk-faults-library.ts";
 import { digestJaas, saslSteps } from "../../support/quorum-jaas.ts";
-import { Site, type Machine } from "./machines.ts";
+import { SERVERS, Site, type Machine } from "./machines.ts";
 
 interface Incident {
   /** Before the first start. */
@@ -84,7 +84,14 @@ const incidents: Record<string, Incident> = {
       ),
       /^Next: open the quorum and election ports of server 3/mu,
     ],
-    mend: open,
+    async mend(site) {
+      const transfer = `ensemble transfer-leader -s ${SERVERS}`;
+      const refused = await site.zk1.run(`${transfer} --to 3`);
+      expect(refused).toMatchObject({ code: 5, text: expect.stringContaining("its quorum port") });
+      await site.zk1.must(transfer);
+      expect(await site.leader()).toBe(site.zk2);
+      await open(site);
+    },
   },
   "the doctor finds that port from another machine": {
     stage: (site) => site.filter("ip daddr 10.77.3.2 tcp dport 2888 reject with tcp reset"),
@@ -111,6 +118,15 @@ const incidents: Record<string, Incident> = {
     stage: (site) => site.filter("ip saddr 10.77.2.2 ip daddr 10.77.3.2 tcp dport 2888 drop"),
     says: [/^zk3:2181: Server 2 cannot connect to zk3:2888/mu, /^Next: open .* of server 3/mu],
     mend: open,
+  },
+  "one machine resolves the leader's name to another machine": {
+    async stage({ zk3 }) {
+      zk3.edit("hosts", "10.77.1.2 zk1", "10.77.3.1 zk1");
+      await zk3.restart();
+    },
+    place: 3,
+    says: [/^(?:DEGRADED|UNKNOWN)/u, /^1 .* unreachable/mu],
+    mend: ({ zk3 }) => zk3.edit("hosts", "10.77.3.1 zk1", "10.77.1.2 zk1"),
   },
   "an election port is closed": {
     stage: (site) => site.filter("ip daddr 10.77.2.2 tcp dport 3888 drop"),

@@ -61,6 +61,7 @@ function refuse({ problem, leader }: Refusal, target: bigint | undefined): Comma
     "unknown-server": `${which} is not of this ensemble`,
     "no-voter": `${which} is an observer, and cannot lead`,
     "not-in-sync": `${which} is down, or is not in sync with the leader`,
+    unreachable: `${which} cannot be reached at its quorum port: see 'ensemble status'`,
     "no-candidate": "No other voter is in sync with this server",
   };
   return {
