@@ -52,6 +52,8 @@ slice compat-security "${vitest[@]}" \
 slice compat-backups "${vitest[@]}" test/compat/{backup*,mirror,past-server,restore*,subtree}.test.ts
 slice compat-tools "${vitest[@]}" test/compat/{admin-server,console-*,doctor,figures,four-letter-words}.test.ts \
   test/compat/{inspect,java-cli,rebalance,shell,status,telegraf}.test.ts
+slice systems-kafka "${vitest[@]}" test/compat/systems/kafka.test.ts
+slice systems "${vitest[@]}" test/compat/systems/!(kafka).test.ts
 slice compose "${vitest[@]}" test/compat/containers/compose.test.ts
 slice arm64 "${vitest[@]}" test/compat/containers/arm64.test.ts
 slice gitops "${vitest[@]}" test/compat/gitops.test.ts

@@ -40,6 +40,7 @@ const TOOLS = {
     probe: ["dpkg", "--status", "clickhouse-common"],
     hint: "Debian's clickhouse-common package",
   },
+  postgres: { probe: ["dpkg", "--status", "postgresql"], hint: "Debian's postgresql package" },
   micromamba: { probe: ["micromamba", "--version"], hint: "micromamba (for conda-forge)" },
   npm: { probe: ["npm", "--version"], hint: "npm" },
   go: { probe: ["go", "version"], hint: "go (version 1.19 or later)" },
