@@ -15,7 +15,9 @@ const OpCode = {
   getChildren: 8,
   sync: 9,
   getChildren2: 12,
+  check: 13,
   multi: 14,
+  multiRead: 22,
   auth: 100,
   setWatches: 101,
   addWatch: 106,
@@ -24,6 +26,7 @@ const OpCode = {
 
 /** Error code of a create whose node exists already. */
 export const NODE_EXISTS = -110;
+export const NO_NODE = -101;
 
 /** Offset of the xid in a request frame, so that a prepared frame can be used again. */
 export const XID_OFFSET = 4;
@@ -38,6 +41,7 @@ export const STAT_BYTES = 68;
 export const MULTI_HEADER_BYTES = 9;
 
 /** Flags of a create. */
+export const SEQUENTIAL = 2;
 export const EPHEMERAL_SEQUENTIAL = 3;
 
 const FRAME_BYTES_MAX = 16 * 1024 * 1024;
@@ -58,9 +62,9 @@ export function encodeGetData(xid: number, path: string, watch = false): Buffer 
   return encodeRequest(xid, OpCode.getData, [encodeString(path), Buffer.of(Number(watch))]);
 }
 
-/** Encodes getChildren without a watch. */
-export function encodeGetChildren(xid: number, path: string): Buffer {
-  return encodeRequest(xid, OpCode.getChildren, [encodeString(path), Buffer.of(0)]);
+/** Encodes getChildren, by default without a watch. */
+export function encodeGetChildren(xid: number, path: string, watch = false): Buffer {
+  return encodeRequest(xid, OpCode.getChildren, [encodeString(path), Buffer.of(Number(watch))]);
 }
 
 /** Encodes getChildren2, which also returns the stat, without a watch. */
@@ -68,9 +72,12 @@ export function encodeGetChildren2(xid: number, path: string): Buffer {
   return encodeRequest(xid, OpCode.getChildren2, [encodeString(path), Buffer.of(0)]);
 }
 
-/** Encodes addWatch for a persistent watch on one node. */
-export function encodeAddWatch(xid: number, path: string): Buffer {
-  return encodeRequest(xid, OpCode.addWatch, [encodeString(path), encodeInt32(0)]);
+/** Encodes addWatch for a persistent watch on one node, or on a subtree. */
+export function encodeAddWatch(xid: number, path: string, isRecursive = false): Buffer {
+  return encodeRequest(xid, OpCode.addWatch, [
+    encodeString(path),
+    encodeInt32(Number(isRecursive)),
+  ]);
 }
 
 /** Encodes setWatches for nodes that do not exist. */
@@ -85,14 +92,24 @@ export function encodeDelete(xid: number, path: string): Buffer {
   return encodeRequest(xid, OpCode.delete, [encodeString(path), encodeInt32(-1)]);
 }
 
-/** Encodes a multi of the requests in `frames`. */
-export function encodeMulti(xid: number, frames: readonly Buffer[]): Buffer {
+/** Encodes check for any version, as a part of a multi. */
+export function encodeCheck(path: string): Buffer {
+  return encodeRequest(0, OpCode.check, [encodeString(path), encodeInt32(-1)]);
+}
+
+/** Encodes a multi of the requests in `frames`; with `isRead`, a multiRead. */
+export function encodeMulti(xid: number, frames: readonly Buffer[], isRead = false): Buffer {
   const none = encodeInt32(-1);
   const parts = frames.flatMap((frame) => {
     const [type, body] = [frame.subarray(8, 12), frame.subarray(12)];
     return [type, Buffer.of(0), none, body];
   });
-  return encodeRequest(xid, OpCode.multi, [...parts, none, Buffer.of(1), none]);
+  return encodeRequest(xid, isRead ? OpCode.multiRead : OpCode.multi, [
+    ...parts,
+    none,
+    Buffer.of(1),
+    none,
+  ]);
 }
 
 /** Encodes setData for any version. */

@@ -21,6 +21,7 @@ import { measureRow } from "./rows/rounds.ts";
 import type { Row } from "./rows/rows.ts";
 import { writeTlsFiles } from "./rows/tls-files.ts";
 import { RUN_USAGE, parseRunOptions, type RunOptions } from "./run-options.ts";
+import { isSystem } from "./systems/systems.ts";
 import { openWorkspace } from "./workspace.ts";
 
 /** A program that is built or installed. */
@@ -63,7 +64,12 @@ async function main(args: readonly string[]): Promise<void> {
     const own = path.join(folder, servers);
     results.push(...(await compare(programs, { ...options, rows }, own, rowsLeft)));
   }
-  report(results, head, options);
+  const rankOf = ({ row }: RowResult): number => (isSystem(row.kind) ? 0 : 1);
+  report(
+    results.toSorted((one, other) => rankOf(one) - rankOf(other)),
+    head,
+    options,
+  );
   if (profiles !== undefined) console.log(`\nCPU profiles of our servers: ${profiles}`);
   if (options.record) {
     const ratios = ratiosOf(results);
@@ -145,7 +151,9 @@ async function compare(
     }
     const results: RowResult[] = [];
     for (const row of options.rows) {
-      results.push(await measureRow(row, sides, options, rowsLeft - results.length));
+      // These systems do not run on etcd.
+      const able = sides.filter(({ name }) => name !== "etcd" || !isSystem(row.kind));
+      results.push(await measureRow(row, able, options, rowsLeft - results.length));
     }
     return results;
   } finally {

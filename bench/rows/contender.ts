@@ -3,6 +3,8 @@ import { runAtRate, runLoad, type LoadOptions, type LoadResult } from "../load-r
 import { runSessions, runWatches } from "../loads/crowds.ts";
 import { MANY_SESSIONS } from "../loads/sessions.ts";
 import { startSide, type SideOptions } from "../side.ts";
+import { runSystem } from "../systems/run-system.ts";
+import { SYSTEMS, isSystem, type SystemName } from "../systems/systems.ts";
 import type { Row } from "./rows.ts";
 import type { TlsFiles } from "./tls-files.ts";
 
@@ -25,7 +27,10 @@ export interface Contender {
   stop(): Promise<void>;
 }
 
-const LOADS: Record<Row["kind"], (options: LoadOptions & Row) => Promise<LoadResult>> = {
+const LOADS: Record<
+  Exclude<Row["kind"], SystemName>,
+  (options: LoadOptions & Row) => Promise<LoadResult>
+> = {
   loop: runLoad,
   rate: (options) => runAtRate(options, options.perSecond),
   watches: runWatches,
@@ -48,8 +53,10 @@ export async function startContender(
   return {
     name,
     serverPids,
-    load: (row, timing) =>
-      LOADS[row.kind]({ ...row, ...timing, addresses, serverPids, opsMax: Infinity }),
+    load: (row, timing) => {
+      const all = { ...row, ...timing, addresses, serverPids, opsMax: Infinity };
+      return isSystem(row.kind) ? runSystem(SYSTEMS[row.kind], all) : LOADS[row.kind](all);
+    },
     stop: () => side.stop(),
   };
 }

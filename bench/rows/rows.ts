@@ -1,4 +1,5 @@
 /** The rows of the benchmark: the load of each, and its target. */
+import type { SystemName } from "../systems/systems.ts";
 import type { WorkloadOptions } from "../workload.ts";
 
 /** Ratios of Ensemble to ZooKeeper. */
@@ -10,8 +11,8 @@ interface Target {
 
 export interface Row extends WorkloadOptions {
   readonly name: string;
-  /** A closed loop of requests, requests at a fixed rate, or one of the loads in `crowds.ts`. */
-  readonly kind: "loop" | "rate" | "watches" | "sessions";
+  /** A closed loop of requests, requests at a fixed rate, a load in `crowds.ts`, or a system. */
+  readonly kind: "loop" | "rate" | "watches" | "sessions" | SystemName;
   readonly serverCount: number;
   readonly hasTls: boolean;
   readonly connectionCount: number;
@@ -51,6 +52,11 @@ export const ROWS: readonly Row[] = [
   row("children", { mix: "children", pipelineDepth: 4 }),
   row("watches", { kind: "watches", connectionCount: 1000 }),
   row("sessions", { kind: "sessions", connectionCount: 10_000 }),
+  row("clickhouse", { kind: "clickhouse", connectionCount: 3 }),
+  row("kafka", { kind: "kafka", connectionCount: 1, pipelineDepth: 10, nodeCount: 50_000 }),
+  row("solr", { kind: "solr", connectionCount: 100, valueBytes: 200_000 }),
+  row("curator", { kind: "curator", connectionCount: 200, nodeCount: 10 }),
+  row("pulsar", { kind: "pulsar", connectionCount: 20, nodeCount: 100_000, valueBytes: 256 }),
   row("tls-reads", { mix: "reads", hasTls: true }),
   row("tls-writes", { hasTls: true }),
 ];
