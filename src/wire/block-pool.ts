@@ -9,25 +9,35 @@ const POWER_MAX = 20;
 /** Most bytes that are kept in free blocks of one size. */
 const KEPT_BYTES_MAX = 2 * 1024 * 1024;
 
-const freeByPower = Array.from({ length: POWER_MAX + 1 }, (): Block[] => []);
+/** The free blocks of one size. */
+interface Shelf {
+  readonly kept: Block[];
+  /** Further ones serve the next burst, unless the garbage collector needs their memory first. */
+  readonly spare: WeakRef<Block>[];
+}
+
+const shelves = Array.from({ length: POWER_MAX + 1 }, (): Shelf => ({ kept: [], spare: [] }));
 
 export class Block {
   readonly bytes: Buffer;
   readonly view: DataView;
-  readonly #free: Block[] | undefined;
+  readonly #shelf: Shelf | undefined;
+  #weak: WeakRef<Block> | undefined;
 
-  private constructor(size: number, free: Block[] | undefined) {
+  private constructor(size: number, shelf: Shelf | undefined) {
     this.bytes = Buffer.allocUnsafeSlow(size);
     this.view = new DataView(this.bytes.buffer);
-    this.#free = free;
+    this.#shelf = shelf;
   }
 
   /** Returns a block of at least `size` bytes, with any content. It need not be released. */
   static acquire(size: number): Block {
     const power = Math.max(POWER_MIN, 32 - Math.clz32(size - 1));
-    const free = freeByPower[power];
-    if (free === undefined) return new Block(size, undefined);
-    return free.pop() ?? new Block(1 << power, free);
+    const shelf = shelves[power];
+    if (shelf === undefined) return new Block(size, undefined);
+    let block = shelf.kept.pop();
+    while (block === undefined && shelf.spare.length > 0) block = shelf.spare.pop()?.deref();
+    return block ?? new Block(1 << power, shelf);
   }
 
   /**
@@ -35,8 +45,9 @@ export class Block {
    * used again, because the system may still read it.
    */
   readonly release = (error?: Error | null): void => {
-    const free = this.#free;
-    if (free === undefined || (error !== undefined && error !== null)) return;
-    if (free.length * this.bytes.length < KEPT_BYTES_MAX) free.push(this);
+    const shelf = this.#shelf;
+    if (shelf === undefined || (error !== undefined && error !== null)) return;
+    if (shelf.kept.length * this.bytes.length < KEPT_BYTES_MAX) shelf.kept.push(this);
+    else shelf.spare.push((this.#weak ??= new WeakRef(this)));
   };
 }
