@@ -20,7 +20,7 @@ export const clickHouseInserts: System = async (sessions, { pipelineDepth }) => 
   const replicas = sessions.map((_, at) => `${table}/replica-${at}`);
   const folders = ["", "/blocks", "/block_numbers", "/log"].map((name) => table + name);
   const ownFolders = replicas.flatMap((one) => [one, `${one}/parts`, `${one}/queue`]);
-  await createOnce(sessions[0]!, [...folders, ...ownFolders], NOTHING);
+  await createOnce(sessions, [...folders, ...ownFolders], NOTHING);
   /** The nodes to delete with each entry, by its number. */
   const written = new Map<number, string[]>();
   const pointers = sessions.map(() => 0);

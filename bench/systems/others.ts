@@ -10,7 +10,7 @@ import { createOnce, type System } from "./run-system.ts";
 export const kafkaRestart: System = async ([session], { nodeCount, pipelineDepth }) => {
   const root = "/kafka-brokers-topics-orders-partitions";
   const paths = Array.from({ length: nodeCount }, (_, at) => `${root}/${at}-state`);
-  await createOnce(session!, [root, ...paths], buildValue(160));
+  await createOnce([session!], [root, ...paths], buildValue(160));
   const [check, value] = [encodeCheck(root), buildValue(72)];
   let next = 0;
   const move = async (): Promise<void> => {
@@ -33,7 +33,7 @@ export const pulsarBatches: System = async (sessions, { nodeCount, valueBytes })
   const pathOf = (at: number): string =>
     `${root}/tenant-namespace-persistent-topic-${at % nodeCount}`;
   await createOnce(
-    sessions[0]!,
+    sessions,
     [root, ...Array.from({ length: nodeCount }, (_, at) => pathOf(at))],
     value,
   );
@@ -66,9 +66,8 @@ export const solrState: System = async (sessions, { valueBytes }) => {
     encodeGetData(0, path, true),
     encodeSetData(0, path, value),
   ];
-  await createOnce(writer, [path], value);
-  // A follower may not have the new node yet.
-  for (const session of sessions) while ((await session.attempt(read, NO_NODE)) === null);
+  await createOnce(sessions, [path], value);
+  await Promise.all(sessions.map((session) => session.ask(read)));
   const change = async (): Promise<void> => {
     const reading = sessions.map(async (session) => {
       await new Promise((resolve) => (session.connection.onNotification = resolve));
@@ -83,7 +82,7 @@ export const solrState: System = async (sessions, { valueBytes }) => {
 /** Each session takes one of the locks and releases it at once, as `InterProcessMutex` does. */
 export const curatorLocks: System = async (sessions, { nodeCount }) => {
   const locks = Array.from({ length: nodeCount }, (_, at) => `/curator-lock-${at}`);
-  await createOnce(sessions[0]!, locks, buildValue(0));
+  await createOnce(sessions, locks, buildValue(0));
   const numberOf = (name: string): number => Number(name.slice(-10));
   const tasks = sessions.map((session, index) => {
     const lock = locks[index % locks.length]!;

@@ -20,7 +20,6 @@ export async function runSystem(system: System, options: LoadOptions): Promise<L
   await syncAll(connections);
   const sessions = connections.map((connection) => new Asker(connection));
   const { tasks, stop } = await system(sessions, options);
-  await Promise.all(sessions.map((session) => session.ask(encodeSync(0, "/"))));
   const meter = new Meter();
   let isOver = false;
   const working = Promise.all(
@@ -44,15 +43,17 @@ export async function runSystem(system: System, options: LoadOptions): Promise<L
   return result;
 }
 
-/** Creates nodes, parents first, unless the last one is there from an earlier round. */
+/** Creates nodes, unless an earlier round has. Returns when all sessions can see them. */
 export async function createOnce(
-  session: Asker,
+  sessions: readonly Asker[],
   paths: readonly string[],
   value: Buffer,
 ): Promise<void> {
+  const session = sessions[0]!;
   const create = (path: string) => session.attempt(encodeCreate(0, path, value), NODE_EXISTS);
   if ((await session.attempt(encodeGetData(0, paths.at(-1)!), NO_NODE)) !== null) return;
   for (let from = 0; from < paths.length; from += 200) {
     await Promise.all(paths.slice(from, from + 200).map(create));
   }
+  await Promise.all(sessions.map((one) => one.ask(encodeSync(0, "/"))));
 }
