@@ -31,7 +31,7 @@ export class Asker implements ReplySink {
   }
 
   async ask(frame: Buffer): Promise<Buffer> {
-    return (await this.attempt(frame, 0))!;
+    return (await this.attempt(frame, 0)) ?? Buffer.alloc(0);
   }
 
   /** Sends a multi or a multiRead. @throws Error if its first part is an error. */

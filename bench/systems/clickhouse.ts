@@ -29,19 +29,8 @@ export const clickHouseInserts: System = async (sessions, { pipelineDepth }) => 
 
   const insert = async (session: Asker, replica: string): Promise<void> => {
     while (begun - cleaned > BEHIND_MAX) await Promise.race([moved.promise, following]);
-    const name = `all_${String(begun++).padStart(20, "0")}_${"7".repeat(20)}`;
-    const [hash, part] = [`${table}/blocks/${name}`, `${replica}/parts/${name}`];
-    const number = encodeCreate(0, `${table}/block_numbers/block-`, NOTHING, EPHEMERAL_SEQUENTIAL);
-    const taking = [number, encodeCreate(0, hash, NOTHING), encodeDelete(0, hash)];
-    const block = textAt(await session.commit(encodeMulti(0, taking)), MULTI_HEADER_BYTES);
-    const committing = [
-      encodeCreate(0, `${table}/log/log-`, ENTRY, SEQUENTIAL),
-      encodeDelete(0, block),
-      encodeCreate(0, hash, PART),
-      encodeCreate(0, part, PART),
-    ];
-    const entry = textAt(await session.commit(encodeMulti(0, committing)), MULTI_HEADER_BYTES);
-    written.set(numberOf(entry), [entry, hash, part]);
+    const paths = await commitPart(session, table, replica, begun++);
+    written.set(numberOf(paths[0]!), paths);
     await clean(session);
   };
 
@@ -55,7 +44,7 @@ export const clickHouseInserts: System = async (sessions, { pipelineDepth }) => 
     while (!isCleaning && Math.min(...pointers) >= cleaned + BATCH && isDue()) {
       isCleaning = true;
       const numbers = Array.from({ length: BATCH }, (_, at) => cleaned + at);
-      const paths = numbers.flatMap((number) => written.get(number)!);
+      const paths = numbers.flatMap((number) => written.get(number) ?? []);
       await session.commit(
         encodeMulti(
           0,
@@ -100,6 +89,28 @@ export const clickHouseInserts: System = async (sessions, { pipelineDepth }) => 
     },
   };
 };
+
+/** Returns the paths of the log's entry, the hash and the part. */
+async function commitPart(
+  session: Asker,
+  table: string,
+  replica: string,
+  count: number,
+): Promise<string[]> {
+  const name = `all_${String(count).padStart(20, "0")}_${"7".repeat(20)}`;
+  const [hash, part] = [`${table}/blocks/${name}`, `${replica}/parts/${name}`];
+  const number = encodeCreate(0, `${table}/block_numbers/block-`, NOTHING, EPHEMERAL_SEQUENTIAL);
+  const taking = [number, encodeCreate(0, hash, NOTHING), encodeDelete(0, hash)];
+  const block = textAt(await session.commit(encodeMulti(0, taking)), MULTI_HEADER_BYTES);
+  const committing = [
+    encodeCreate(0, `${table}/log/log-`, ENTRY, SEQUENTIAL),
+    encodeDelete(0, block),
+    encodeCreate(0, hash, PART),
+    encodeCreate(0, part, PART),
+  ];
+  const entry = textAt(await session.commit(encodeMulti(0, committing)), MULTI_HEADER_BYTES);
+  return [entry, hash, part];
+}
 
 async function workOff(session: Asker, replica: string, entries: readonly string[]): Promise<void> {
   await Promise.all(entries.map((path) => session.ask(encodeGetData(0, path))));

@@ -7,10 +7,11 @@ import { namesIn, textAt } from "./asker.ts";
 import { createOnce, type System } from "./run-system.ts";
 
 /** For each partition, the controller reads 14 times, and writes its state 3 times under its epoch. */
-export const kafkaRestart: System = async ([session], { nodeCount, pipelineDepth }) => {
+export const kafkaRestart: System = async (sessions, { nodeCount, pipelineDepth }) => {
+  const session = sessions[0]!;
   const root = "/kafka-brokers-topics-orders-partitions";
   const paths = Array.from({ length: nodeCount }, (_, at) => `${root}/${at}-state`);
-  await createOnce([session!], [root, ...paths], buildValue(160));
+  await createOnce(sessions, [root, ...paths], buildValue(160));
   const [check, value] = [encodeCheck(root), buildValue(72)];
   let next = 0;
   const move = async (): Promise<void> => {
@@ -20,8 +21,8 @@ export const kafkaRestart: System = async ([session], { nodeCount, pipelineDepth
       encodeMulti(0, [check, encodeSetData(0, path, value)]),
     ];
     for (const reads of [5, 5, 4]) {
-      for (let count = 0; count < reads; count++) await session!.ask(read);
-      await session!.commit(write);
+      for (let count = 0; count < reads; count++) await session.ask(read);
+      await session.commit(write);
     }
   };
   return { tasks: Array.from({ length: pipelineDepth }, () => move) };

@@ -51,7 +51,7 @@ export async function createOnce(
 ): Promise<void> {
   const session = sessions[0]!;
   const create = (path: string) => session.attempt(encodeCreate(0, path, value), NODE_EXISTS);
-  if ((await session.attempt(encodeGetData(0, paths.at(-1)!), NO_NODE)) !== null) return;
+  if ((await session.attempt(encodeGetData(0, paths[paths.length - 1]!), NO_NODE)) !== null) return;
   for (let from = 0; from < paths.length; from += 200) {
     await Promise.all(paths.slice(from, from + 200).map(create));
   }

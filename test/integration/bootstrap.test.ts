@@ -3,7 +3,6 @@
  * get the data from the servers that still have it. If too few have it, no quorum forms, and every
  * server reports why.
  */
-import { spawnSync } from "node:child_process";
 import { appendFileSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { afterEach, describe, expect, test } from "vitest";
@@ -11,6 +10,7 @@ import { connect } from "../support/strict-client.ts";
 import { dumpTree, formatDump } from "../support/checks/tree-dump.ts";
 import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 import { eventually } from "../support/eventually.ts";
+import { CommandRun } from "./support/command-run.ts";
 
 const explicit = {
   "ensemble.bootstrap": "explicit",
@@ -131,8 +131,8 @@ describe("An ensemble with explicit bootstrap", () => {
     await eventually("the server gives up", () => ensemble.process(1).hasExited());
     const [last] = ensemble.log(1).filter(({ level }) => level === "error");
     expect(JSON.stringify(last)).toContain("belongs to ensemble 'another'");
-    const checked = spawnSync("bin/ensemble", ["server", "--check", zooCfgPath]);
-    expect(checked.status).not.toBe(0);
-    expect(String(checked.stderr)).toContain("belongs to ensemble 'another'");
+    const checked = new CommandRun(dataFolder, "server", "--check", zooCfgPath);
+    expect(await checked.exit).not.toBe(0);
+    expect(checked.output).toContain("belongs to ensemble 'another'");
   });
 });

@@ -15,7 +15,7 @@ import { SecuredEnsemble } from "./support/secured-ensemble.ts";
 
 const ABOUT_NODES = ["open_root", "world_writable_nodes", "world_readable_nodes"];
 /** A new ensemble without tokens, in a private folder, never has these. */
-const NOT_MET = /^token|_ends_soon$|^plain_old_files$|^key_beside_data$|^readable_files$/u;
+const NOT_MET = /^token|_ends_soon$|inherit|^plain_old_files$|^key_beside_data$|^readable_files$/u;
 /** These make ensembles of their own, belong to Kubernetes, or print fixed texts. */
 const NO_TOOLS =
   /^(?:up|container|adopt|kubectl|member|operator|backup (?:offer|summary)|runbook|docs|completion|__complete|version)\b/u;
@@ -91,6 +91,10 @@ async function useNodes(tools: Tools): Promise<void> {
   const { site, tls } = tools;
   const access = `${tools.access} ${PATIENT}`;
   const watch = tools.start(`watch /app --count 1 ${access}`);
+  const changes = tools.start(`changes /app ${access}`);
+  await changes.match(/value/u);
+  changes.child.kill("SIGTERM");
+  await changes.exit;
   await tools.run(`export /app -o live.jsonl ${access}`);
   await tools.run(`export /app --exact -o exact.jsonl ${access}`);
   await tools.run(`import exact.jsonl --to /imported ${access}`);
@@ -179,6 +183,7 @@ async function runAdminCommands(tools: Tools): Promise<void> {
   const session = formatHex(client.sessionId);
   await tools.run(`sessions ${session} ${access}`, "x509:CN=admin");
   await tools.run(`end-session ${session} ${access}`);
+  await tools.run(`rebalance ${access} --admin-port ${site.ports.admin}`);
   await tools.run(`transfer-leader ${access} --admin-port ${site.ports.admin}`, "leads now");
 }
 
@@ -193,6 +198,7 @@ async function useFiles(tools: Tools): Promise<void> {
   ]) {
     await tools.run(`inspect ${words} --key-file keys`);
   }
+  await tools.run("rejoin 3.cfg --accept-data-loss");
   await tools.run("decrypt data-1 plain --key-file keys");
   await tools.run("restore archive restored --key-file keys");
   await tools.run("restore archive --into 2.cfg");

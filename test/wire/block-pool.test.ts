@@ -7,7 +7,7 @@ test("a second burst of long replies needs no new memory", () => {
   const first = new Set(burst());
   for (const block of first) block.release();
   const second = new Set(burst());
-  expect([second.size, second.difference(first).size]).toEqual([100, 0]);
+  expect([second.size, new Set([...first, ...second]).size]).toEqual([100, 100]);
 });
 
 test("a block whose write has failed is not used again", () => {

@@ -31,7 +31,7 @@ export class OtherVoters {
     this.#context = context;
   }
 
-  /** Begins anew after a role. Call it while `hasServed` is still the role's. */
+  /** Begins again after a role. Call it while `hasServed` is still the role's. */
   clear(hasLedInVain: boolean): void {
     if (hasLedInVain) this.#ledInVainMs = this.#context.nowMs;
     else if (this.#context.hasServed) this.#ledInVainMs = -Infinity;

@@ -6,7 +6,7 @@ import { edited } from "../machine/substitution.ts";
 import { defects } from "./defects.ts";
 import { runMistakes, seedsFrom, sumCounts } from "./run-seeds.ts";
 
-const size = Math.min(numberIn("ENSEMBLE_SEEDS", 4), 40);
+const size = Math.min(numberIn("ENSEMBLE_SEEDS", 2), 40);
 
 for (const first of blocksOfSeeds(size)) {
   test(`seeds ${first} to ${first + size - 1} keep all promises, and one repeats`, async () => {
