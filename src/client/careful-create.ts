@@ -257,7 +257,7 @@ function parentOf(path: string): string {
   return parentPath(path.endsWith("/") ? `${path}0` : path);
 }
 
-/** Whether a create takes more than one request. */
+/** True if a create takes more than one request. */
 export function isCareful({ parents, protected: isProtected }: CreateOptions): boolean {
   return parents !== undefined || isProtected === true;
 }

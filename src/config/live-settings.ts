@@ -20,7 +20,7 @@ export interface LiveSettings {
   readonly feedsMax: number;
   /** Readers of changes at a time; 0 is none. @default 10000 */
   readonly changeReadersMax: number;
-  /** Whether each read waits for a sync. @default false */
+  /** True if each read waits for a sync. @default false */
   readonly hasLinearizableReads: boolean;
   /** The paths below which new nodes inherit ACLs, sorted. None is below another. */
   readonly inheritingPaths: readonly string[];

@@ -120,7 +120,7 @@ export function writeChangesReply(writer: JuteWriter, reply: ChangeBatch | Chang
   writer.writeBool(reply.hasHidden);
   writer.writeVector(reply.txns, ({ zxid, timeMs, changes }) => {
     writer.writeLong(zxid);
-    writer.writeLong(BigInt(timeMs));
+    writer.writeLongNumber(timeMs);
     writer.writeVector(changes, (change) => writeChange(writer, change));
   });
 }

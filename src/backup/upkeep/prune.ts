@@ -110,15 +110,16 @@ async function planSafely(
   }
 }
 
-/** What a mark from the future names is marked again. */
+/** Drops the marks from the future, so that their objects are marked again. */
 async function readMarks(store: ArchiveStore, ensemble: string, { nowMs, graceMs }: PruneOptions) {
   const dueMs = nowMs - graceMs;
   const marks = { due: new Set<unknown>(), waiting: new Set<unknown>(), dueMarks: [] as string[] };
   for (const mark of await listNames(store, `${ensemble}/unneeded`)) {
     const timeMs = parseMarkName(mark);
     if (timeMs === null) continue;
-    if (timeMs <= dueMs || isFuture(timeMs, nowMs)) marks.dueMarks.push(mark);
-    if (isFuture(timeMs, nowMs)) continue;
+    const isWrong = isFuture(timeMs, nowMs);
+    if (timeMs <= dueMs || isWrong) marks.dueMarks.push(mark);
+    if (isWrong) continue;
     try {
       const names = JSON.parse((await readWhole(store, mark)).toString("utf8")) as unknown[];
       for (const name of names) (timeMs <= dueMs ? marks.due : marks.waiting).add(name);

@@ -23,7 +23,7 @@ export class ChangeSource {
   readonly #stopListening: () => void;
   #after: bigint;
   #history: string | null;
-  /** Whether the present server is known to have the request. */
+  /** True if the present server is known to have the request. */
   #isProbed = false;
   /** Aborts when there may be more than the last batch had. */
   #alarm = new AbortController();

@@ -19,9 +19,9 @@ export interface ChangeSet {
   readonly history: string | null;
   /** By the leader's clock, in ms since 1970. It is 0 for a snapshot and for `progressMs`. */
   readonly timeMs: number;
-  /** Whether it creates the whole subtree as it was at `zxid`, parents first. */
+  /** True if it creates the whole subtree as it was at `zxid`, parents first. */
   readonly isSnapshot: boolean;
-  /** Whether the loop has left out changes lately, because this client may not read them. */
+  /** True if the loop has left out changes lately, because this client may not read them. */
   readonly hasHidden: boolean;
   readonly changes: readonly Change[];
 }

@@ -1,6 +1,6 @@
 /** Reads the nodes of a queue's items. One that cannot be used costs only itself. */
 import { ZkError } from "../../client/index.ts";
-import { joinPath } from "../../wire/index.ts";
+import { isInSubtree, joinPath } from "../../wire/index.ts";
 import { BadNodes } from "../bad-nodes.ts";
 import { inAnySession, isRefusal, orNull, unlessAborted } from "../retry.ts";
 import { decodeItem, type ItemNode, type QueuePlace } from "./queue-item.ts";
@@ -22,7 +22,7 @@ export class ItemReader {
     return children.filter((name) => {
       if (name.startsWith(layout.prefix)) return true;
       const path = joinPath(items, name);
-      if (this.#bad.problems.has(path) || `${claims}/`.startsWith(`${path}/`)) return false;
+      if (this.#bad.problems.has(path) || isInSubtree(claims, path)) return false;
       const reason = `the names of items in the queue's layout begin with '${layout.prefix}'`;
       this.#bad.add(path, ZkError.because("marshallingError", "take", { path, reason }));
       return false;

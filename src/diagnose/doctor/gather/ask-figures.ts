@@ -21,7 +21,7 @@ interface Client {
   readonly ip: string;
   readonly session: string;
   readonly timeoutMs: number;
-  /** What it has asked for, if that was more, and the server tells it. */
+  /** The timeout that it asked for. Set only if the server has cut it, and reports that. */
   readonly askedMs: number | undefined;
   /** When the server accepted the connection, by its clock. */
   readonly sinceMs: number;
