@@ -4,9 +4,9 @@
  */
 import { SPARE_BYTES } from "./big-endian.ts";
 
-/** Blocks are kept in sizes of two to these powers: 512 bytes to 1 MiB. */
+/** Blocks are kept in sizes of two to these powers: 512 bytes to 16 MiB. */
 const POWER_MIN = 9;
-const POWER_MAX = 20;
+const POWER_MAX = 24;
 /** Most bytes that are kept in free blocks of one size. */
 const KEPT_BYTES_MAX = 2 * 1024 * 1024;
 
@@ -48,7 +48,7 @@ export class Block {
   readonly release = (error?: Error | null): void => {
     const shelf = this.#shelf;
     if (shelf === undefined || (error !== undefined && error !== null)) return;
-    if (shelf.kept.length * this.bytes.length < KEPT_BYTES_MAX) shelf.kept.push(this);
+    if ((shelf.kept.length + 1) * this.bytes.length <= KEPT_BYTES_MAX) shelf.kept.push(this);
     else shelf.spare.push((this.#weak ??= new WeakRef(this)));
   };
 }
