@@ -157,8 +157,11 @@ test("a server reports when it cannot join because its history is of a later epo
   expect(later.peer.rejection?.code).toBe("later-history");
 });
 
-test("a server that stays out pauses between its tries", () => {
-  const peer = new ScriptedPeer({ log: [z(4, 9)], currentEpoch: 6, acceptedEpoch: 6 });
+test.each([
+  { what: "a later history", currentEpoch: 6, quickTries: 4 },
+  { what: "only a later accepted epoch", currentEpoch: 4, quickTries: 5 },
+])("a server with $what pauses between its tries", ({ currentEpoch, quickTries }) => {
+  const peer = new ScriptedPeer({ log: [z(4, 9)], currentEpoch, acceptedEpoch: 6 });
   const settled = { leader: 3, zxid: z(5, 1), epoch: 5, round: 4 };
   const hear = (): void => {
     peer.vote(3, { ...settled, state: PeerState.leading });
@@ -171,7 +174,7 @@ test("a server that stays out pauses between its tries", () => {
     peer.opened(link).receive(link, "leaderInfo", z(5, 0), encodeLeaderInfo({}));
     hear();
   }
-  expect(tries).toBe(4);
+  expect(tries).toBe(quickTries);
   peer.wait(2000);
   hear();
   expect(peer.peer.role).not.toBe("looking");

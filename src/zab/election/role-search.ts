@@ -13,8 +13,8 @@ import { Election, UNINITIALISED_ZXID } from "./election.ts";
 import type { Candidate, Vote } from "./vote.ts";
 
 /**
- * A server that has rejected its leader so often in a row stays out until a person decides. It then
- * pauses between its tries, which would otherwise fill its own log and the leader's.
+ * A server that has rejected its leader so often in a row, or has failed to join it for the same
+ * reason, then pauses between its tries. They would otherwise fill its own log and the leader's.
  */
 const QUICK_REJECTIONS_MAX = 3;
 
@@ -72,7 +72,8 @@ export class RoleSearch {
   /** Prepares the search after a role has ended. Call it while `hasServed` is still the role's. */
   prepare(reason: string, designated: bigint | undefined, successor: Successor | undefined): void {
     const { sid, nowMs, observers, rejection, timing, hasServed } = this.#context;
-    const { leader, atMs } = this.#found;
+    const { leader, atMs, hasClaimed } = this.#found;
+    const isRepeated = !hasServed && hasClaimed && this.#failedJoins?.error === reason;
     this.#failedJoins = hasServed
       ? undefined
       : { ...extendStreak(this.#failedJoins, reason, nowMs, atMs), leader };
@@ -82,7 +83,7 @@ export class RoleSearch {
     );
     const isLost = successor === undefined && designated === undefined;
     const pauseMsMax = isLost ? observers.electionDelayMs : 0;
-    this.#rejectionCount = rejection === undefined ? 0 : this.#rejectionCount + 1;
+    this.#rejectionCount = rejection !== undefined || isRepeated ? this.#rejectionCount + 1 : 0;
     const outMs = this.#rejectionCount > QUICK_REJECTIONS_MAX ? timing.tickMs : 0;
     this.#beginAtMs = nowMs + outMs + observerPauseMs(this.#context, pauseMsMax);
     this.#others.clear(!hasServed && leader === sid && nowMs - atMs >= patienceMs);
