@@ -46,6 +46,9 @@ export interface Summary {
 /** A table: the first row is the head. */
 export type Table = readonly (readonly string[])[];
 
+/** A machine is busy if other processes take more than this share of it. */
+export const BUSY_SHARE = 0.15;
+
 const HEAD = [
   "Row",
   "Side",
@@ -85,6 +88,18 @@ export function summarise({ rounds }: Series): Summary {
 export function summaryOf({ series }: RowResult, name: ContenderName): Summary | undefined {
   const found = series.find(({ side }) => side === name);
   return found && summarise(found);
+}
+
+/** Returns the reasons not to trust the figures of a row. */
+export function doubtsOf({ series, isJvmCold }: RowResult): string[] {
+  const isBusy = series.some((each) => summarise(each).othersCpuShare > BUSY_SHARE);
+  return [...(isJvmCold === true ? ["cold JVM"] : []), ...(isBusy ? ["busy machine"] : [])];
+}
+
+/** Returns the name of a row, with those reasons. */
+export function titleOf(result: RowResult): string {
+  const doubts = doubtsOf(result).join(", ");
+  return doubts === "" ? result.row.name : `${result.row.name} (${doubts})`;
 }
 
 /** Builds the whole table, with the ratios of Ensemble to each other side. */

@@ -2,13 +2,15 @@
 import { existsSync } from "node:fs";
 import path from "node:path";
 import { isDeepStrictEqual, parseArgs } from "node:util";
+import { findSettingProblems } from "../src/config/index.ts";
 import type { ZooCfg } from "../test/support/ensemble/member-layout.ts";
 import { parseCount, parseNumber } from "./numbers.ts";
 import type { ContenderName } from "./rows/contender.ts";
-import { Guard, readBaseline } from "./rows/guard.ts";
+import { readPage } from "./rows/figures-file.ts";
+import { Guard, baselineFile } from "./rows/guard.ts";
 import { ROWS, USUAL, type Row } from "./rows/rows.ts";
 import { SideName } from "./side.ts";
-import { Mix } from "./workload.ts";
+import { MULTI_PARTS, Mix } from "./workload.ts";
 
 /** The parsed options. */
 export interface RunOptions {
@@ -56,10 +58,11 @@ export const RUN_USAGE = `npm run bench -- [rows] [options]
   --warm-up N            seconds of load before each round (0.3)
   --first-load N         seconds of unmeasured load on each side before round 1 (until it is warm)
   --folder DIR           where the servers' data goes (the temporary folder)
-  --markdown FILE        write the section for docs/reference/performance.md
+  --markdown FILE        write the section "Figures" of a page, and keep its other text
   --profile              write CPU profiles of our servers, and say where
 Other loads. These change the rows of --rows, or else reads and writes on 1 and 3 servers.
-A row that differs from the named ones is marked with *.
+A row that differs from the named ones is marked with *. Of --pipeline, --value-bytes and --nodes,
+a real system uses only those that its row in benchmarks.md has a figure for.
   --only MIX             instead of --rows: ${Object.values(Mix).join(", ")}
   --servers N,…          sizes of ensemble
   --connections N        dealt out to the servers in turn (33)
@@ -103,10 +106,17 @@ const SIDES: Record<string, readonly ContenderName[]> = {
   all: ["ours", "apache", "etcd"],
 };
 
+/** About as much as one request may have. */
+const VALUE_BYTES_MAX = 1_000_000;
+
+/** The benchmark has its own folders and addresses. Others may be those of real servers. */
+const OWN_KEYS =
+  /^(zookeeper\.)?(data(Log)?Dir|dynamicConfigFile|(secureC|c)lientPort.*|server\.\d+)$/u;
+
 const SHAPE_FLAGS = [
   { flag: "connections", field: "connectionCount", min: 1, max: 10_000 },
   { flag: "pipeline", field: "pipelineDepth", min: 1, max: 10_000 },
-  { flag: "value-bytes", field: "valueBytes", min: 0, max: 1_000_000 },
+  { flag: "value-bytes", field: "valueBytes", min: 0, max: VALUE_BYTES_MAX },
   { flag: "nodes", field: "nodeCount", min: 1, max: 100_000 },
 ] as const;
 
@@ -114,10 +124,8 @@ const SHAPE_FLAGS = [
 export function parseRunOptions(args: readonly string[]): RunOptions | undefined {
   const { values } = parseArgs({ args: [...args], options: FLAGS });
   if (values.help) return undefined;
-  const { against, "first-load": firstLoad } = values;
-  if (against !== undefined && !existsSync(path.join(against, "bin/ensemble"))) {
-    throw new RangeError(`Cannot read --against: "${against}" is not a checkout of Ensemble`);
-  }
+  const [against, firstLoad] = [parseCheckout(values.against), values["first-load"]];
+  if (values.markdown !== undefined) readPage(values.markdown);
   const [sides, rows] = [parseContenders(values), parseRows(values)];
   const isComparable =
     sides.includes("ours") && sides.includes("apache") && rows.every((row) => ROWS.includes(row));
@@ -126,10 +134,15 @@ export function parseRunOptions(args: readonly string[]): RunOptions | undefined
       "Cannot --record: it needs named rows on the sides ours and apache, without --quick or --set",
     );
   }
+  if (values.set !== undefined && !sides.includes("ours")) {
+    throw new RangeError("Cannot --set: it applies to the side ours, which --side leaves out");
+  }
+  const config = parseSettings(values.set);
+  if (!("jute.maxbuffer" in config)) rows.forEach(checkMultiBytes);
   return {
     sides,
     rows,
-    guard: values.quick && isComparable ? new Guard(readBaseline(), rows) : undefined,
+    guard: values.quick && isComparable ? new Guard(baselineFile.read(), rows) : undefined,
     record: values.record,
     minutes:
       values.minutes === undefined ? Infinity : parseNumber("--minutes", values.minutes, 1, 1000),
@@ -139,12 +152,26 @@ export function parseRunOptions(args: readonly string[]): RunOptions | undefined
     firstLoadSeconds:
       firstLoad === undefined ? undefined : parseNumber("--first-load", firstLoad, 0.1, 600),
     against,
-    config: parseSettings(values.set),
+    config,
     build: !values["no-build"],
     markdown: values.markdown,
     folder: values.folder,
     profile: values.profile,
   };
+}
+
+/** Parses the value of `--against`. @throws RangeError for any other folder. */
+export function parseCheckout(folder: string | undefined): string | undefined {
+  if (folder === undefined || existsSync(path.join(folder, "bin/ensemble"))) return folder;
+  throw new RangeError(`Cannot read --against: "${folder}" is not a checkout of Ensemble`);
+}
+
+function checkMultiBytes({ mix, valueBytes }: Row): void {
+  const bytesMax = VALUE_BYTES_MAX / MULTI_PARTS;
+  if (mix !== Mix.multis || valueBytes <= bytesMax) return;
+  throw new RangeError(
+    `Cannot read --value-bytes: a multi has ${MULTI_PARTS} values, so each has at most ${bytesMax}`,
+  );
 }
 
 /** Parses "ours", "apache" or "both". @throws RangeError for anything else. */
@@ -210,13 +237,21 @@ function identify(row: Row): Row {
   return ROWS.find((named) => isDeepStrictEqual({ ...named, ...marks }, marked)) ?? marked;
 }
 
-/** Parses the values of `--set`. @throws RangeError for one that is not KEY=VALUE. */
+/** Parses the values of `--set`. @throws RangeError for one that a server would not use. */
 export function parseSettings(texts: readonly string[] = []): ZooCfg {
-  return Object.fromEntries(texts.map(parseSetting));
+  const config = Object.fromEntries(texts.map(parseSetting));
+  // A setting that is missing here may come from the row.
+  const problems = [...findSettingProblems(config)].filter(([key]) => key !== "");
+  if (problems.length === 0) return config;
+  throw new RangeError(`Cannot read --set: ${problems.map(([, text]) => text).join("; ")}`);
 }
 
 function parseSetting(text: string): [string, string] {
   const at = text.indexOf("=");
   if (at < 1) throw new RangeError(`Cannot read --set: "${text}" is not KEY=VALUE`);
-  return [text.slice(0, at), text.slice(at + 1)];
+  const key = text.slice(0, at).trim();
+  if (OWN_KEYS.test(key)) {
+    throw new RangeError(`Cannot read --set: "${text}": the benchmark chooses folders and ports`);
+  }
+  return [key, text.slice(at + 1).trim()];
 }

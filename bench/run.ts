@@ -3,7 +3,7 @@
  * the rows, and prints medians and ratios. docs/internals/benchmarks.md has the method, `--help`
  * the options.
  */
-import { mkdirSync, mkdtempSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { installApacheZooKeeper } from "../test/support/installs/apache-zookeeper.ts";
@@ -13,10 +13,11 @@ import { startEtcd } from "./etcd/cluster.ts";
 import { installEtcd } from "./etcd/install.ts";
 import { startFloor } from "./floor/start-floor.ts";
 import { describeMachine } from "./machine.ts";
-import { buildTable, formatMarkdown, formatText, type RowResult } from "./report.ts";
+import { buildTable, formatMarkdown, formatText, titleOf, type RowResult } from "./report.ts";
 import { startContender } from "./rows/contender.ts";
 import type { Contender, ContenderName, Setup } from "./rows/contender.ts";
-import { BASELINE_FILE, ratiosOf, recordBaseline, type Guard } from "./rows/guard.ts";
+import { writeFigures } from "./rows/figures-file.ts";
+import { baselineFile, ratiosOf, type Guard } from "./rows/guard.ts";
 import { buildFigures, buildOverview } from "./rows/overview.ts";
 import { measureRow } from "./rows/rounds.ts";
 import type { Row } from "./rows/rows.ts";
@@ -65,6 +66,7 @@ async function main(args: readonly string[]): Promise<void> {
     const own = path.join(folder, servers);
     results.push(...(await compare(programs, { ...options, rows }, own, rowsLeft)));
   }
+  if (results.length === 0) throw new Error("Nothing is measured: no side runs these rows");
   const rankOf = ({ row }: RowResult): number => (isSystem(row.kind) ? 0 : 1);
   report(
     results.toSorted((one, other) => rankOf(one) - rankOf(other)),
@@ -72,19 +74,30 @@ async function main(args: readonly string[]): Promise<void> {
     options,
   );
   if (profiles !== undefined) console.log(`\nCPU profiles of our servers: ${profiles}`);
-  if (options.record) {
-    const ratios = ratiosOf(results);
-    recordBaseline(ratios);
-    console.log(`Recorded in ${BASELINE_FILE}: ${Object.keys(ratios).join(", ") || "no row"}`);
-  }
+  if (options.record) record(results);
   if (options.guard !== undefined) enforce(options.guard, results);
+  else if (args.includes("--quick")) {
+    console.log(
+      "\nThe guard has checked NOTHING: it needs named rows on the sides ours and apache",
+    );
+  }
+}
+
+function record(results: readonly RowResult[]): void {
+  const ratios = ratiosOf(results);
+  baselineFile.record(ratios);
+  console.log(`Recorded in ${baselineFile.name}: ${Object.keys(ratios).join(", ") || "no row"}`);
+  const left = results.filter(({ row }) => !(row.name in ratios)).map(titleOf);
+  if (left.length > 0) throw new Error(`Not recorded: ${left.join(", ")}`);
 }
 
 function enforce(guard: Guard, results: readonly RowResult[]): void {
   console.log(`\n${results.map((result) => guard.describe(result)).join("\n")}`);
   const failed = results.filter((result) => !guard.passes(result)).map(({ row }) => row.name);
   if (failed.length > 0) {
-    throw new Error(`More CPU per operation than ${BASELINE_FILE} allows in ${failed.join(", ")}`);
+    throw new Error(
+      `More CPU per operation than ${baselineFile.name} allows in ${failed.join(", ")}`,
+    );
   }
 }
 
@@ -146,7 +159,7 @@ async function compare(
   const tls = hasTls ? writeTlsFiles(folder) : undefined;
   const sides: Contender[] = [];
   try {
-    console.log(`\nStarting ${serverCount} of each side${hasTls ? ", with TLS" : ""}`);
+    console.log(`\nStarting the servers: ${serverCount} of each side${hasTls ? ", with TLS" : ""}`);
     for (const [index, program] of programs.entries()) {
       sides.push(
         await program.start({ serverCount, tls, baseFolder: path.join(folder, `side-${index}`) }),
@@ -155,7 +168,8 @@ async function compare(
     const results: RowResult[] = [];
     for (const row of options.rows) {
       const able = sides.filter(({ canRun }) => canRun?.(row) ?? true);
-      results.push(await measureRow(row, able, options, rowsLeft - results.length));
+      if (able.length === 0) console.log(`  ${row.name} is left out: none of the sides runs it`);
+      else results.push(await measureRow(row, able, options, rowsLeft - results.length));
     }
     return results;
   } finally {
@@ -171,8 +185,7 @@ function report(results: readonly RowResult[], head: readonly string[], options:
   if (options.markdown === undefined) return;
   const figures = formatMarkdown(hasOurs ? buildFigures(results) : details);
   const list = head.map((line) => `- ${line}`).join("\n");
-  mkdirSync(path.dirname(path.resolve(options.markdown)), { recursive: true });
-  writeFileSync(options.markdown, `## Figures\n\n${list}\n\n${figures}\n`);
+  writeFigures(options.markdown, `${list}\n\n${figures}`);
   console.log(`\nWritten to ${options.markdown}`);
 }
 

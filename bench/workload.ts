@@ -47,7 +47,7 @@ export interface WorkloadOptions {
 }
 
 const ROOT_PATH = "/ensemble-bench";
-const MULTI_PARTS = 10;
+export const MULTI_PARTS = 10;
 /** The length, the xid, the type and the path's own length come before the path of a request. */
 const PATH_OFFSET = 16;
 const SEQUENCE_DIGITS = 10;

@@ -25,7 +25,7 @@ const EXIT_INTERRUPTED = 130;
  */
 export function openWorkspace(parent?: string): Workspace {
   const base = parent ?? chooseParent();
-  mkdirSync(base, { recursive: true });
+  makeFolder(base);
   const folder = mkdtempSync(path.join(path.resolve(base), "ensemble-bench-"));
   process.on("exit", () => {
     killAllServers();
@@ -33,9 +33,19 @@ export function openWorkspace(parent?: string): Workspace {
     rmSync(folder, { recursive: true, force: true, maxRetries: 5, retryDelay: 100 });
   });
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
-    process.once(signal, () => process.exit(EXIT_INTERRUPTED));
+    // With `once`, a second signal would end the process before it has cleaned up.
+    process.on(signal, () => process.exit(EXIT_INTERRUPTED));
   }
   return { folder, fileSystem: fileSystemOf(folder) };
+}
+
+/** Creates a folder unless it exists. @throws Error if the path cannot be one. */
+export function makeFolder(folder: string): void {
+  try {
+    mkdirSync(folder, { recursive: true });
+  } catch (cause) {
+    throw new Error(`Expected a folder at "${folder}": ${(cause as Error).message}`, { cause });
+  }
 }
 
 /** Returns the type of the file system that holds `folder`, from the kernel's table of mounts. */

@@ -1,24 +1,15 @@
 /** The guard against a more costly server: it compares counts with those in `baseline.json`. */
-import { readFileSync, writeFileSync } from "node:fs";
+import { BaselineFile } from "../baseline-file.ts";
 import { formatCount } from "../numbers.ts";
 import type { Costs } from "./count-row.ts";
 
 export type CostsByRow = Readonly<Record<string, Costs | undefined>>;
 
-const baselineUrl = new URL("baseline.json", import.meta.url);
+export const baseline = new BaselineFile<Costs>("bench/counts/baseline.json");
 
 const FACTOR_MAX = 1.05;
 /** A row that allocates next to nothing may take one more small object. */
 const SLACK = { instructions: 0, bytes: 16 };
-
-export function readRecorded(): CostsByRow {
-  return JSON.parse(readFileSync(baselineUrl, "utf8")) as CostsByRow;
-}
-
-/** Replaces the counts of these rows, and keeps the others. */
-export function record(costs: CostsByRow): void {
-  writeFileSync(baselineUrl, `${JSON.stringify({ ...readRecorded(), ...costs }, null, 2)}\n`);
-}
 
 /** Returns a sentence for each count of a row that is too high, or has no record. */
 export function findExcess(name: string, costs: Costs, recorded: CostsByRow): string[] {

@@ -17,11 +17,11 @@ import { buildPackage, findBuiltPackage } from "../built-package.ts";
 import { formatCount, parseCount } from "../numbers.ts";
 import { formatMarkdown } from "../report.ts";
 import { ROWS } from "../rows/rows.ts";
-import { parseChoice } from "../run-options.ts";
+import { parseCheckout, parseChoice } from "../run-options.ts";
 import { openWorkspace } from "../workspace.ts";
 import { countRow, type Costs, type CountedRow } from "./count-row.ts";
 import { chooseCounter } from "./counters.ts";
-import { findExcess, readRecorded, record } from "./guard.ts";
+import { baseline, findExcess } from "./guard.ts";
 
 /** The answers that are counted. The warm-up has six times as many, and all for the first nodes. */
 const COUNTED: Readonly<Record<string, number>> = {
@@ -67,11 +67,13 @@ function describe(now: number, before: number | undefined): string[] {
 async function main(): Promise<void> {
   const { values } = parseArgs({ options: FLAGS });
   const [rows, shown] = [parseRows(values.rows), parseCount("--profile", values.profile, 0, 1000)];
+  if (values.check && values.record) throw new RangeError("Give --check or --record, not both");
+  const checkout = parseCheckout(values.against);
   const counter = chooseCounter(shown > 0 || values.check || values.record);
   const build = values["no-build"] ? findBuiltPackage : buildPackage;
   const ours = await build();
-  const other = values.against === undefined ? undefined : await build(values.against);
-  const [{ folder }, recorded] = [openWorkspace(), readRecorded()];
+  const other = checkout === undefined ? undefined : await build(checkout);
+  const [{ folder }, recorded] = [openWorkspace(), baseline.read()];
   const against = other === undefined ? "÷ recorded" : "÷ other";
   const table = [["Row", "Instructions", against, "Bytes", against]];
   const excess: string[] = [];
@@ -93,7 +95,7 @@ async function main(): Promise<void> {
     const cells = [describe(instructions, before?.instructions), describe(bytes, before?.bytes)];
     table.push([row.name, ...cells.flat()]);
     excess.push(...findExcess(row.name, costs, recorded));
-    if (values.record) record({ [row.name]: costs });
+    if (values.record) baseline.record({ [row.name]: costs });
   }
   console.log(`\n${formatMarkdown(table)}`);
   if (values.check && excess.length > 0) throw new Error(excess.join("; "));

@@ -2,7 +2,7 @@
  * Measures how processor time and memory grow along each axis, prints a table with a verdict, and
  * draws a plot. The exit code is 1 if a cost grows faster than the work.
  */
-import { mkdirSync, rmSync, writeFileSync } from "node:fs";
+import { rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { parseArgs } from "node:util";
 import { buildPackage, findBuiltPackage } from "../built-package.ts";
@@ -12,7 +12,7 @@ import { formatCount, formatShort, parseCount } from "../numbers.ts";
 import { formatMarkdown } from "../report.ts";
 import { parseChoice, parseSettings } from "../run-options.ts";
 import { startSide, type SideOptions } from "../side.ts";
-import { openWorkspace } from "../workspace.ts";
+import { makeFolder, openWorkspace } from "../workspace.ts";
 import { AXES, type Axis } from "./axes.ts";
 import { drawPlot } from "./plot.ts";
 import { Subject } from "./subject.ts";
@@ -21,11 +21,13 @@ import type { Curve, Point } from "./verdict.ts";
 
 const NAMES = AXES.map(({ name }) => name);
 
+const MANUAL_PLOTS = path.join(import.meta.dirname, "../../docs/reference/growth");
+
 const USAGE = `npm run bench -- growth [options]
   --axes NAME,…     ${NAMES.join(", ")} (all)
-  --up-to N         leave out larger sizes
+  --up-to N         leave out larger sizes; three must remain on each of --axes
   --set KEY=VALUE   a line of zoo.cfg; may be repeated
-  --plots DIR       where the plots go (docs/reference/growth)
+  --plots DIR       where the plots go (docs/reference/growth; nowhere with --up-to or --set)
   --no-build        run the package as it was last built`;
 
 /** Returns the exit code. */
@@ -33,12 +35,9 @@ async function main(): Promise<number> {
   const { values } = parseArgs({
     options: {
       axes: { type: "string", default: NAMES.join(",") },
-      "up-to": { type: "string", default: "1e7" },
+      "up-to": { type: "string" },
       set: { type: "string", multiple: true },
-      plots: {
-        type: "string",
-        default: path.join(import.meta.dirname, "../../docs/reference/growth"),
-      },
+      plots: { type: "string" },
       "no-build": { type: "boolean", default: false },
       help: { type: "boolean", default: false },
     },
@@ -49,7 +48,9 @@ async function main(): Promise<number> {
   }
   const axes = values.axes.split(",").map((name) => chooseAxis(name, values["up-to"]));
   const config = { ...MANY_SESSIONS, ...parseSettings(values.set) };
-  mkdirSync(values.plots, { recursive: true });
+  const isUsual = values["up-to"] === undefined && values.set === undefined;
+  const plots = values.plots ?? (isUsual ? MANUAL_PLOTS : undefined);
+  if (plots !== undefined) makeFolder(plots);
   const { folder, fileSystem } = openWorkspace();
   console.log((await describeMachine(fileSystem)).join("\n"));
   const built = values["no-build"] ? findBuiltPackage() : await buildPackage();
@@ -60,14 +61,16 @@ async function main(): Promise<number> {
     for (const size of axis.sizes) points.push(await measure(axis, size, servers));
     const curves = evaluateCurves(points, axis.workOf);
     print(axis, curves);
-    writeFileSync(path.join(values.plots, `${axis.name}.svg`), drawPlot({ ...axis, curves }));
+    if (plots !== undefined) {
+      writeFileSync(path.join(plots, `${axis.name}.svg`), drawPlot({ ...axis, curves }));
+    }
     if (findTooSteep(curves).length > 0) exitCode = 1;
   }
-  console.log(`Plots: ${values.plots}`);
+  if (plots !== undefined) console.log(`Plots: ${plots}`);
   return exitCode;
 }
 
-function chooseAxis(name: string, upTo: string): Axis {
+function chooseAxis(name: string, upTo = "1e7"): Axis {
   const axis = AXES[NAMES.indexOf(parseChoice("--axes", name, NAMES))]!;
   // The verdict on memory needs three sizes.
   const sizeMax = parseCount(`--up-to for ${name}`, upTo, axis.sizes[2]!, 1e7);

@@ -3,25 +3,21 @@
  * Ensemble to ZooKeeper, with the one in `baseline.json`. Noise moves single rounds, and
  * slower code moves all. So a row fails only if every one of its rounds is above the limit.
  */
-import { readFileSync, writeFileSync } from "node:fs";
+import { BaselineFile } from "../baseline-file.ts";
 import { serverCpuUsPerOp } from "../loads/meter.ts";
 import { formatShort } from "../numbers.ts";
-import { summaryOf, type RowResult } from "../report.ts";
+import { BUSY_SHARE, doubtsOf, summaryOf, type RowResult } from "../report.ts";
 import type { Row } from "./rows.ts";
-
-/** The file with the recorded ratios, from the root of the checkout. */
-export const BASELINE_FILE = "bench/rows/baseline.json";
 
 /** Ratios by the names of rows. */
 type Baseline = Readonly<Record<string, unknown>>;
 
-const baselineUrl = new URL(`../../${BASELINE_FILE}`, import.meta.url);
+export const baselineFile = new BaselineFile<unknown>("bench/rows/baseline.json");
 
 const COLUMN = "CPU ÷ ZK";
 const FACTOR_MAX = 1.3;
 /** Other work on the machine shifts the ratio in all rounds alike, so it widens the limit. */
 const BUSY_FACTOR_MAX = 2;
-const BUSY_SHARE = 0.15;
 
 export class Guard {
   readonly #recorded = new Map<string, number>();
@@ -32,7 +28,7 @@ export class Guard {
       const ratio = baseline[name];
       if (typeof ratio !== "number" || !(ratio > 0)) {
         throw new Error(
-          `Cannot guard ${name}: ${BASELINE_FILE} has no ratio for it. ` +
+          `Cannot guard ${name}: ${baselineFile.name} has no ratio for it. ` +
             `Record one with "npm run bench -- --rows ${name} --record".`,
         );
       }
@@ -66,22 +62,13 @@ export class Guard {
   }
 }
 
-export function readBaseline(): Baseline {
-  return JSON.parse(readFileSync(baselineUrl, "utf8")) as Baseline;
-}
-
-/** Returns the ratios of the rows that were measured beside a warm ZooKeeper. */
+/** Returns the ratios of the rows that were measured beside ZooKeeper, without any doubt. */
 export function ratiosOf(results: readonly RowResult[]): Baseline {
   const ratios = results.flatMap((result) => {
     const [ours, apache] = [summaryOf(result, "ours"), summaryOf(result, "apache")];
-    if (ours === undefined || apache === undefined || result.isJvmCold === true) return [];
+    if (ours === undefined || apache === undefined || doubtsOf(result).length > 0) return [];
     const ratio = ours.serverCpuUsPerOp / apache.serverCpuUsPerOp;
     return [[result.row.name, Number(ratio.toPrecision(3))] as const];
   });
   return Object.fromEntries(ratios);
-}
-
-/** Replaces the recorded ratios of these rows, and keeps the others. */
-export function recordBaseline(ratios: Baseline): void {
-  writeFileSync(baselineUrl, `${JSON.stringify({ ...readBaseline(), ...ratios }, null, 2)}\n`);
 }

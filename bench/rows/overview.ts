@@ -1,6 +1,6 @@
 /** The short table of a run: a line per row with Ensemble's figures and ratios. */
 import { formatShort } from "../numbers.ts";
-import { summaryOf, type RowResult, type Summary, type Table } from "../report.ts";
+import { summaryOf, titleOf, type RowResult, type Summary, type Table } from "../report.ts";
 
 const RIVALS = [
   { side: "apache", label: "ZK" },
@@ -40,8 +40,7 @@ function build(results: readonly RowResult[], verdictOf: typeof evaluate): Table
     ]);
     const floor = summaryOf(result, "floor");
     cells.push(floor === undefined ? "" : formatShort(ours.opsPerSecond / floor.opsPerSecond));
-    const caveat = result.isJvmCold === true ? " (cold JVM)" : "";
-    return [[result.row.name + caveat, ...cells, verdictOf(result, ours)]];
+    return [[titleOf(result), ...cells, verdictOf(result, ours)]];
   });
   return [["Row", ...head, "Ops ÷ floor", "Verdict"], ...lines].map((cells) =>
     cells.filter((_, at) => lines.some((line) => line[at] !== "")),

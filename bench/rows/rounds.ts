@@ -43,11 +43,11 @@ export async function measureRow(
   const timing = { warmUpMs: options.warmUpSeconds * 1000, measureMs: options.seconds * 1000 };
   let isJvmCold = false;
   for (const side of sides) {
-    if (options.firstLoadSeconds !== undefined) {
-      await load(side, row, { warmUpMs: 0, measureMs: options.firstLoadSeconds * 1000 });
-    } else if (!(await warmUp(side, row, jvmDeadlineMs(options, rowsLeft)))) {
-      isJvmCold ||= side.name === "apache";
-    }
+    const share =
+      options.firstLoadSeconds === undefined
+        ? await warmUp(side, row, jvmDeadlineMs(options, rowsLeft))
+        : await loadFirst(side, row, options.firstLoadSeconds * 1000);
+    isJvmCold ||= side.name === "apache" && !(share <= COMPILER_SHARE_MAX);
   }
   const series = sides.map(({ name }) => ({ side: name, rounds: new Array<LoadResult>() }));
   for (let round = 1; round <= options.rounds; round++) {
@@ -62,12 +62,27 @@ export async function measureRow(
   return { row, series, isJvmCold };
 }
 
-/** Loads a side for one step, and longer while it compiles. Returns false if time runs out. */
-async function warmUp(side: Contender, row: Row, deadlineMs: number): Promise<boolean> {
+/** Loads a side for so long. Returns the share of its compilers in the last step. */
+async function loadFirst(side: Contender, row: Row, ms: number): Promise<number> {
+  const stepMs = Math.min(ms, WARM_UP_STEP_MS[side.name]);
+  if (ms > stepMs) await load(side, row, { warmUpMs: 0, measureMs: ms - stepMs });
+  return loadOneStep(side, row, stepMs);
+}
+
+/** Returns the share of the compilers in the side's processor time. */
+async function loadOneStep(side: Contender, row: Row, measureMs: number): Promise<number> {
   const read = () => ({
     compiling: sum(side.serverPids.map(readCompilerSeconds)),
     all: sum(side.serverPids.map((pid) => readProcessUsage(pid).cpuSeconds)),
   });
+  const before = read();
+  await load(side, row, { warmUpMs: 0, measureMs });
+  const after = read();
+  return (after.compiling - before.compiling) / (after.all - before.all);
+}
+
+/** Loads a side for one step, and longer while it compiles. Returns the share of the last step. */
+async function warmUp(side: Contender, row: Row, deadlineMs: number): Promise<number> {
   const startMs = performance.now();
   const endMs = Math.min(
     side.name === "apache" ? deadlineMs : Infinity,
@@ -75,10 +90,7 @@ async function warmUp(side: Contender, row: Row, deadlineMs: number): Promise<bo
   );
   let share: number;
   do {
-    const before = read();
-    await load(side, row, { warmUpMs: 0, measureMs: WARM_UP_STEP_MS[side.name] });
-    const after = read();
-    share = (after.compiling - before.compiling) / (after.all - before.all);
+    share = await loadOneStep(side, row, WARM_UP_STEP_MS[side.name]);
   } while (share > COMPILER_SHARE_MAX && performance.now() < endMs);
   if (side.name === "apache") {
     const seconds = formatCount((performance.now() - startMs) / 1000);
@@ -86,7 +98,7 @@ async function warmUp(side: Contender, row: Row, deadlineMs: number): Promise<bo
       `  ${row.name}  after ${seconds} s, compiling takes ${formatCount(share * 100)} % of the JVMs' CPU`,
     );
   }
-  return share <= COMPILER_SHARE_MAX;
+  return share;
 }
 
 async function load(side: Contender, row: Row, timing: Timing): Promise<LoadResult> {

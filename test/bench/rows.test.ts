@@ -1,12 +1,16 @@
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { describe, expect, test, vi } from "vitest";
 import type { LoadResult } from "../../bench/load-run.ts";
 import type { RowResult } from "../../bench/report.ts";
 import type { Contender } from "../../bench/rows/contender.ts";
+import { writeFigures } from "../../bench/rows/figures-file.ts";
 import { Guard, ratiosOf } from "../../bench/rows/guard.ts";
 import { buildFigures, buildOverview } from "../../bench/rows/overview.ts";
 import { jvmDeadlineMs, measureRow } from "../../bench/rows/rounds.ts";
 import { ROWS } from "../../bench/rows/rows.ts";
 import { parseRunOptions } from "../../bench/run-options.ts";
+import { temporaryFolder } from "../support/temporary-folder.ts";
 
 const rowNamed = (name: string) => ROWS.find((row) => row.name === name)!;
 const reads = rowNamed("reads-1");
@@ -75,6 +79,12 @@ describe("the guard, with a recorded ratio of 0.1", () => {
 
   test("records nothing that was measured beside a cold JVM", () => {
     expect(ratiosOf([{ ...result(rounds(5)), isJvmCold: true }])).toEqual({});
+  });
+
+  test("records nothing that was measured on a busy machine, and the figures say so", () => {
+    const busy = result([round(5, { othersCpuShare: 0.3 })]);
+    expect(ratiosOf([busy])).toEqual({});
+    expect(buildFigures([busy])[1]![0]).toBe("reads-1 (busy machine)");
   });
 });
 
@@ -160,10 +170,37 @@ describe("options", () => {
     expect(parse(line).rows.map(({ name }) => name)).toEqual(names);
   });
 
+  test.each([
+    ["--set dataDir=/var/lib/zookeeper", "the benchmark chooses folders and ports"],
+    ["--set server.1=zk-1:2888:3888", "the benchmark chooses folders and ports"],
+    ["--set snapcount=5", "did you mean 'snapCount'?"],
+    ["--set snapCount=5 --side floor", "it applies to the side ours"],
+    ["--only multis --value-bytes 200000", "each has at most 100000"],
+    ["--markdown .", "is not a file to write"],
+  ])("%s is refused with its reason", (line, reason) => {
+    expect(() => parse(line)).toThrow(reason);
+  });
+
+  test("--set takes a setting of a server", () => {
+    expect(parse("--set snapCount=1000000").config).toEqual({ snapCount: "1000000" });
+  });
+
   test.each(["--rows x", "--side x", "--set x", "--against x", "--servers 1.5"])(
     "%s is refused",
     (line) => {
       expect(() => parse(line)).toThrow(`Cannot read ${line.replace(" ", ': "')}"`);
     },
   );
+});
+
+test.each([
+  ["", "## Figures\n\n$& new\n"],
+  ["mine\n", "mine\n\n## Figures\n\n$& new\n"],
+  ["# A\n\n## Figures\n\nold\n\nold\n", "# A\n\n## Figures\n\n$& new\n"],
+  ["## Figures\n\nold\n\n## B\n\nmine\n", "## Figures\n\n$& new\n\n## B\n\nmine\n"],
+])("--markdown keeps the other text of %j", (before, after) => {
+  const file = join(temporaryFolder(), "page.md");
+  writeFileSync(file, before);
+  writeFigures(file, "$& new");
+  expect(readFileSync(file, "utf8")).toBe(after);
 });
