@@ -35,9 +35,9 @@ slice servers-operator "${vitest[@]}" \
   test/integration/{fence-command,local-ensemble,member,member-restore,operator*,up-*}.test.ts
 slice on-call "${vitest[@]}" test/integration/on-call/*.test.ts
 slice console "${vitest[@]}" test/integration/console/*.test.ts
-for part in 1 2; do
+for part in 1 2 3; do
   slice "workers-$part" ENSEMBLE_TEST_WORKERS=2 npx vitest related test/support/client-workers.ts \
-    --run --project smoke --project integration --shard "$part/2"
+    --run --project smoke --project integration --shard "$part/3"
 done
 
 # Apache ZooKeeper and other programs
