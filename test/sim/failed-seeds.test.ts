@@ -99,6 +99,10 @@ const OPERATOR: readonly (readonly [...Row, reaches?: Reaches])[] = [
   [131_743_479, "a member on a deleted volume got a vote", { action: "recordAdopted" }],
   [194_139_571, "a fenced member stayed out when a disk was lost"],
   [117, "stands in for the seed above, which fences nobody now", { text: '"reason":"Fenced"' }],
+  [432_305_901, "false alarm: a member went back to a foreign volume"],
+  ...[432_305_950, 432_306_010, 432_306_274, 432_306_576, 432_307_597].map(
+    (seed) => [seed, "false alarm: a former pod's own fence was passed on"] as const,
+  ),
 ];
 
 describe("npm run sim --", () => {

@@ -16,6 +16,7 @@ export class NodeRules {
   readonly #ensemble: EnsembleModel;
   /** The pods whose replacement has begun with good reason. */
   readonly #begun = new Set<string>();
+  readonly #selfFenced = new Set<string>();
 
   constructor(kube: KubeModel, ensemble: EnsembleModel) {
     this.#kube = kube;
@@ -23,9 +24,16 @@ export class NodeRules {
   }
 
   /** Checks that a pod is fenced only if its replacement is due, or if the fence is not new. */
-  checkFence(uid: string, wanted: EnsembleWanted): void {
-    if (this.#begun.has(uid)) return;
+  checkFence(uid: string, by: number, wanted: EnsembleWanted): void {
     const { nodes, pods } = this.#kube;
+    // A server refuses to fence itself unless it has no data.
+    if (pods.get(by)?.uid === uid) {
+      this.#selfFenced.add(uid);
+      return;
+    }
+    // Its disk keeps that fence, so the member's next pod brings it to the others.
+    const isPast = this.#selfFenced.has(uid) && ![...pods.values()].some((pod) => pod.uid === uid);
+    if (isPast || this.#begun.has(uid)) return;
     const sid = [...pods.keys()].find((one) => nodes.observe(one)?.podUid === uid);
     if (sid === undefined || nodes.observe(sid)?.state !== "lost" || !this.#isDue(sid, wanted)) {
       throw new Violation(ON_REQUEST, `${uid} is fenced`);

@@ -98,9 +98,7 @@ export class Rules {
         else this.#checkClaim(action.sid);
         return;
       case "fencePod":
-        // A server refuses to fence itself unless it has no data.
-        if (this.#kube.pods.get(action.by)?.uid === action.uid) return;
-        this.nodes.checkFence(action.uid, wanted);
+        this.nodes.checkFence(action.uid, action.by, wanted);
         return;
       case "releaseVolumes":
         if (!wanted.isDeleted) this.nodes.checkRelease(action.sid, wanted);

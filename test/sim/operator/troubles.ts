@@ -147,6 +147,9 @@ export class Troubles {
       claim.state = "terminating";
       this.#kube.endPod(tick, sid);
     }
+    // A kept volume of another ensemble is taken away too, or its member could go back to it.
+    const { kept } = this.#kube.nodes;
+    for (const [sid, { disk }] of kept) if (disk.isForeign) kept.delete(sid);
     const revision = defects.has(spec.revision) ? spec.revision + 1 : spec.revision;
     const goOn = { isPaused: false, isHibernated: false };
     const isImport = spec.wanted.import !== null;
