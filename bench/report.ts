@@ -92,7 +92,9 @@ export function summaryOf({ series }: RowResult, name: ContenderName): Summary |
 
 /** Returns the reasons not to trust the figures of a row. */
 export function doubtsOf({ series, isJvmCold }: RowResult): string[] {
-  const isBusy = series.some((each) => summarise(each).othersCpuShare > BUSY_SHARE);
+  // The kernel's work for one side's disk can reach that share. Other programs burden all sides.
+  const shares = series.flatMap(({ rounds }) => rounds.map((round) => round.othersCpuShare));
+  const isBusy = median(shares) > BUSY_SHARE;
   return [...(isJvmCold === true ? ["cold JVM"] : []), ...(isBusy ? ["busy machine"] : [])];
 }
 

@@ -82,7 +82,7 @@ describe("the guard, with a recorded ratio of 0.1", () => {
   });
 
   test("records nothing that was measured on a busy machine, and the figures say so", () => {
-    const busy = result([round(5, { othersCpuShare: 0.3 })]);
+    const busy = result([round(5, { othersCpuShare: 0.3 })], [round(50, { othersCpuShare: 0.3 })]);
     expect(ratiosOf([busy])).toEqual({});
     expect(buildFigures([busy])[1]![0]).toBe("reads-1 (busy machine)");
   });
