@@ -453,7 +453,7 @@ spec:
                   description: Listing, Listed, NotListed or Refused.
                 observedGeneration:
                   type: integer
-                  description: What was observed.
+                  description: The observed metadata.generation.
                   format: int64
                 archives:
                   type: array
@@ -524,7 +524,7 @@ spec:
                         description: True, False or Unknown.
                       observedGeneration:
                         type: integer
-                        description: What it is about.
+                        description: The observed metadata.generation.
                         format: int64
                       lastTransitionTime:
                         type: string

@@ -138,7 +138,7 @@ spec:
                   description: Preparing, AwaitsConsent, Restoring, Complete, Failed or Refused.
                 observedGeneration:
                   type: integer
-                  description: What was observed.
+                  description: The observed metadata.generation.
                   format: int64
                 archive:
                   type: string
@@ -182,7 +182,7 @@ spec:
                         description: True, False or Unknown.
                       observedGeneration:
                         type: integer
-                        description: What it is about.
+                        description: The observed metadata.generation.
                         format: int64
                       lastTransitionTime:
                         type: string

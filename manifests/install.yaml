@@ -2289,7 +2289,7 @@ spec:
                   description: Listing, Listed, NotListed or Refused.
                 observedGeneration:
                   type: integer
-                  description: What was observed.
+                  description: The observed metadata.generation.
                   format: int64
                 archives:
                   type: array
@@ -2360,7 +2360,7 @@ spec:
                         description: True, False or Unknown.
                       observedGeneration:
                         type: integer
-                        description: What it is about.
+                        description: The observed metadata.generation.
                         format: int64
                       lastTransitionTime:
                         type: string
@@ -2551,7 +2551,7 @@ spec:
                   description: Starting, Archiving, NotArchiving, Suspended or Refused.
                 observedGeneration:
                   type: integer
-                  description: What was observed.
+                  description: The observed metadata.generation.
                   format: int64
                 archive:
                   type: string
@@ -2569,7 +2569,7 @@ spec:
                   format: date-time
                 gaps:
                   type: integer
-                  description: The number of gaps since then.
+                  description: The number of gaps in the archive.
                   format: int64
                 lastBaseTime:
                   type: string
@@ -2598,7 +2598,7 @@ spec:
                         description: True, False or Unknown.
                       observedGeneration:
                         type: integer
-                        description: What it is about.
+                        description: The observed metadata.generation.
                         format: int64
                       lastTransitionTime:
                         type: string
@@ -2726,7 +2726,7 @@ spec:
                   description: Running, Complete, Failed or Refused.
                 observedGeneration:
                   type: integer
-                  description: What was observed.
+                  description: The observed metadata.generation.
                   format: int64
                 archive:
                   type: string
@@ -2762,7 +2762,7 @@ spec:
                         description: True, False or Unknown.
                       observedGeneration:
                         type: integer
-                        description: What it is about.
+                        description: The observed metadata.generation.
                         format: int64
                       lastTransitionTime:
                         type: string
@@ -2934,7 +2934,7 @@ spec:
                   description: Preparing, AwaitsConsent, Restoring, Complete, Failed or Refused.
                 observedGeneration:
                   type: integer
-                  description: What was observed.
+                  description: The observed metadata.generation.
                   format: int64
                 archive:
                   type: string
@@ -2978,7 +2978,7 @@ spec:
                         description: True, False or Unknown.
                       observedGeneration:
                         type: integer
-                        description: What it is about.
+                        description: The observed metadata.generation.
                         format: int64
                       lastTransitionTime:
                         type: string

@@ -365,7 +365,7 @@ groups:
           summary: The Ensemble operator {{ $labels.instance }} keeps failing
           description: |-
             Members keep serving. But that Ensemble is not scaled, healed or upgraded, and its certificates are not renewed.
-            First step: Read the error. Its `key` names the Ensemble.
+            First step: Read the error in the operator's pod. Its `key` names the Ensemble.
               kubectl logs -n {{ $labels.namespace }} {{ $labels.pod }} | grep 'Work failed' | tail
             Runbook: ensemble runbook EnsembleOperatorFails{{ with $labels.pod }} --pod {{ . }}{{ end }}
       - alert: EnsembleMajorityInOnePlace

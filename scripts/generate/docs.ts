@@ -53,9 +53,9 @@ with the reason. \`ensemble server --check\` prints these warnings without start
 - **No effect**: the key is accepted and not needed.
 - **Refused**: the server does not start, because it would be unsafe to ignore the key.
 
-\`spec.config\` of an [Ensemble](ensemble.md) takes every key, also those with \`-D\`. There all
-yes-or-no keys accept \`true\`, \`yes\`, \`false\` and \`no\`. \`autopurge.purgeInterval\` is 1 and
-\`ssl.protocol\` is \`TLS\` unless set.
+\`spec.config\` of an [Ensemble](ensemble.md) takes all keys that the operator does not set, also those with \`-D\`. There all
+yes-or-no keys accept \`true\`, \`yes\`, \`false\` and \`no\`. Unless set, \`tickTime\` is 2000,
+\`initLimit\` 10, \`syncLimit\` 5 and \`autopurge.purgeInterval\` 1.
 
 `;
 const ensembleHeading = `# The Ensemble resource

@@ -55,9 +55,7 @@ export function layOutRunbook(runbook: Runbook, style: RunbookStyle): string[] {
     ...(variables.length === 0 ? [] : item(setUp, "")),
     ...diagnosis.flatMap((step, index) => item(step, `${index + 1}. `)),
     style.heading("Mitigation"),
-    ...(mitigation.length > 1
-      ? [style.text("Choose the step for the cause that you found.", "")]
-      : []),
+    ...(mitigation.length > 1 ? [style.text("Take the steps that apply.", "")] : []),
     ...mitigation.flatMap((step) => item(step, "- ")),
     style.text(`More: ${runbook.pages.map((name) => style.page(name)).join(", ")}`, ""),
   ];

@@ -94,7 +94,7 @@ spec:
                   description: Running, Complete, Failed or Refused.
                 observedGeneration:
                   type: integer
-                  description: What was observed.
+                  description: The observed metadata.generation.
                   format: int64
                 archive:
                   type: string
@@ -130,7 +130,7 @@ spec:
                         description: True, False or Unknown.
                       observedGeneration:
                         type: integer
-                        description: What it is about.
+                        description: The observed metadata.generation.
                         format: int64
                       lastTransitionTime:
                         type: string

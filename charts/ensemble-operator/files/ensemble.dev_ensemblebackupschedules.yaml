@@ -157,7 +157,7 @@ spec:
                   description: Starting, Archiving, NotArchiving, Suspended or Refused.
                 observedGeneration:
                   type: integer
-                  description: What was observed.
+                  description: The observed metadata.generation.
                   format: int64
                 archive:
                   type: string
@@ -175,7 +175,7 @@ spec:
                   format: date-time
                 gaps:
                   type: integer
-                  description: The number of gaps since then.
+                  description: The number of gaps in the archive.
                   format: int64
                 lastBaseTime:
                   type: string
@@ -204,7 +204,7 @@ spec:
                         description: True, False or Unknown.
                       observedGeneration:
                         type: integer
-                        description: What it is about.
+                        description: The observed metadata.generation.
                         format: int64
                       lastTransitionTime:
                         type: string

@@ -29,7 +29,7 @@ export function defineChanging(define: Define): void {
     name: "move",
     group: "Run:",
     summary: "give a member a new pod and a new volume, on another node",
-    details: "The operator deletes the old volume when a majority of the others has all data.",
+    details: "The operator releases the old volume when the new one has all data.",
     examples: [["three --member three-1", "Leave a node that is lost, or has a majority"]],
     load: async () => (await import("./run-move.ts")).runMove,
   })

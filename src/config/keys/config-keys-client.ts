@@ -253,7 +253,7 @@ export const ADMIN_KEYS: readonly ConfigKey[] = [
     name: "admin.restore.enabled",
     kind: "boolean",
     default: "true",
-    doc: "Whether the admin server accepts snapshots for a restore.",
+    doc: "The admin command `restore` is always refused: with 501 if on, else with 503.",
   },
   {
     name: "admin.serverAddress",

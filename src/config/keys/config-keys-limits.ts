@@ -168,8 +168,8 @@ export const LIMIT_KEYS: readonly ConfigKey[] = [
   {
     ...noEffect(
       "request_throttle_stall_time",
-      "How often room is looked for.",
-      "nobody waits for it",
+      "Pause of a throttled request.",
+      "the server does not poll",
     ),
     aliases: ["requestThrottleStallTime"],
   },

@@ -164,7 +164,7 @@ const filesDeleted: Alert = {
     { text: "A job or a person deletes files to make room: stop that." },
     purge,
     { text: "The volume is no longer mounted: mount it again. Nothing is written in its place." },
-    { text: "A snapshot must take a file's place: the member needs a quorum and space for that." },
+    { text: "A file was overwritten: a new snapshot replaces it, given a quorum and space." },
   ],
   pages: ["operate/recovery.md", "reference/files.md"],
 };

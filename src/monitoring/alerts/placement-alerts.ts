@@ -18,7 +18,7 @@ const majorityInOnePlace: Alert = {
   summary: "The loss of one node or zone would stop {{ $labels.object }}",
   meaning:
     "So many voters run on one node, or in one zone, that the others cannot form a quorum. " +
-    "This often remains after a member was replaced while a node was away.",
+    "This can remain after a member was moved or replaced while a node was away.",
   impact: "Clients are not affected yet. If that node or zone fails, the ensemble stops serving.",
   diagnosis: [
     {

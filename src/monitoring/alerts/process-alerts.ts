@@ -129,7 +129,7 @@ const operatorFails: Alert = {
     "certificates are not renewed.",
   diagnosis: [
     {
-      text: "Read the error. Its `key` names the Ensemble.",
+      text: "Read the error in the operator's pod. Its `key` names the Ensemble.",
       kubernetes: ["kubectl logs -n $NS $POD | grep 'Work failed' | tail"],
     },
     {

@@ -43,7 +43,7 @@ const noLeader: Alert = {
         "Most disks are lost (`too-few-whole-disks`): bring them back if you can. Otherwise " +
         "rebuild the ensemble from one survivor, which may lose the last writes. These commands " +
         "change nothing; they show what survives. " +
-        "A server must be stopped for that. 'ensemble docs operate/recovery' has the steps.",
+        "On a machine, stop the server first. `ensemble docs operate/recovery` has the steps.",
       machine: ["ensemble recover zoo.cfg"],
       kubernetes: ["kubectl get ensemble $NAME -n $NS -o jsonpath='{.status.members}'"],
     },

@@ -98,8 +98,8 @@ export const purge: Step = {
 
 export const makeSpace: Step = {
   text:
-    "Other files take the space: move them away, or enlarge the disk. Folders named " +
-    "`quarantine-*` and `before-*` are old copies that the server does not need.",
+    "Other files take the space: move them away, or enlarge the disk. The server does not need " +
+    "`quarantine-*`, `given-up-*` or `before-*`, but they may have the only copy of some writes.",
 };
 
 export const moveLeader: Step = {

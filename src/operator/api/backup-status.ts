@@ -17,7 +17,7 @@ import type { Condition } from "./conditions.ts";
 const CONDITION = open("", {
   type: required(text("The name of the condition.", 64)),
   status: required(text("True, False or Unknown.", 16)),
-  observedGeneration: int64("What it is about."),
+  observedGeneration: int64("The observed metadata.generation."),
   lastTransitionTime: describe("When the status changed last.", string(), { format: "date-time" }),
   reason: text("The phase.", 64),
   message: line("Details for people.", 32_768),
@@ -26,7 +26,7 @@ const CONDITION = open("", {
 function statusOf<Fields extends Entries>(phases: string, fields: Fields) {
   return open("The observed state.", {
     phase: line(phases, 64),
-    observedGeneration: int64("What was observed."),
+    observedGeneration: int64("The observed metadata.generation."),
     ...fields,
     conditions: keyedList(
       "The phase as a condition, for `kubectl wait`; Ready and Stalled for GitOps tools.",
@@ -73,7 +73,7 @@ export const SCHEDULE_STATUS = statusOf(
     archive: longLine("The name of the archive in the store."),
     from: time("The oldest moment that can be restored."),
     to: time("The newest moment that can be restored. It counts only while NotArchiving."),
-    gaps: int64("The number of gaps since then."),
+    gaps: int64("The number of gaps in the archive."),
     lastBaseTime: time("When the archive got its last base."),
     lastVerifiedTime: time("When the archive was last restored as a test."),
   },
