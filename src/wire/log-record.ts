@@ -2,8 +2,9 @@
  * The frame around a transaction in ZooKeeper's log (`src/storage/log/log-format.ts` has the
  * table). Runs consist of such records.
  */
-import { adler32 } from "./adler32.ts";
+import { signedAdler32 } from "./adler32.ts";
 import { intAt, setIntAt } from "./big-endian.ts";
+import { viewOf } from "./jute-writer.ts";
 
 /** Bytes of a record before its payload. */
 export const RECORD_HEAD_BYTES = 12;
@@ -28,15 +29,16 @@ export function payloadEnd(bytes: Buffer, offset: number): number {
 export function encodeRecord(target: Buffer, offset: number, payload: Buffer): number {
   setIntAt(target, offset + 8, payload.length);
   target.set(payload, offset + RECORD_HEAD_BYTES);
-  return completeRecord(target, offset);
+  return completeRecord(viewOf(target), offset);
 }
 
 /** Adds checksum and last byte to a record that has length and payload; returns its end. */
-export function completeRecord(target: Buffer, offset: number): number {
-  const end = payloadEnd(target, offset);
+export function completeRecord(target: DataView, offset: number): number {
+  const start = offset + RECORD_HEAD_BYTES;
+  const end = start + target.getInt32(offset + 8);
   // The checksum is a long on disk and never exceeds 32 bits.
-  setIntAt(target, offset, 0);
-  setIntAt(target, offset + 4, adler32(target, offset + RECORD_HEAD_BYTES, end));
-  target[end] = END_OF_RECORD;
+  target.setInt32(offset, 0);
+  target.setInt32(offset + 4, signedAdler32(target, start, end));
+  target.setUint8(end, END_OF_RECORD);
   return end + 1;
 }

@@ -9,9 +9,9 @@
  * 4. A run of several records has at most `RUN_BYTES_MAX` bytes.
  */
 import { assert } from "../base/index.ts";
-import { adler32 } from "./adler32.ts";
-import { intAt, longAt } from "./big-endian.ts";
-import { JuteWriter } from "./jute-writer.ts";
+import { signedAdler32 } from "./adler32.ts";
+import { longAt } from "./big-endian.ts";
+import { JuteWriter, viewOf } from "./jute-writer.ts";
 import {
   END_OF_RECORD,
   PAYLOAD_BYTES_MIN,
@@ -87,14 +87,15 @@ export function readRun(last: bigint, bytes: Buffer): Run {
   const refuse = (problem: string): WireError =>
     new WireError("bad-value", `Cannot take the run up to ${formatHex(last)}: ${problem}`);
   const epoch = zxidEpoch(last);
+  const view = viewOf(bytes);
   let count = 0;
   let counter = 0;
   let hasReconfig = false;
   for (let at = 0; at < bytes.length; at = payloadEnd(bytes, at) + 1) {
-    const problem = recordProblem(bytes, at);
+    const problem = recordProblem(bytes, view, at);
     if (problem !== undefined) throw refuse(`the record at byte ${at} ${problem}`);
-    const next = intAt(bytes, at + ZXID_OFFSET + 4) >>> 0;
-    if (intAt(bytes, at + ZXID_OFFSET) !== epoch || (count > 0 && next !== counter + 1)) {
+    const next = view.getUint32(at + ZXID_OFFSET + 4);
+    if (view.getInt32(at + ZXID_OFFSET) !== epoch || (count > 0 && next !== counter + 1)) {
       throw refuse(`${formatHex(longAt(bytes, at + ZXID_OFFSET))} is out of place`);
     }
     hasReconfig ||= isReconfigAt(bytes, at + RECORD_HEAD_BYTES);
@@ -109,12 +110,12 @@ export function readRun(last: bigint, bytes: Buffer): Run {
   return { first: longAt(bytes, ZXID_OFFSET), last, count, bytes };
 }
 
-function recordProblem(bytes: Buffer, at: number): string | undefined {
+function recordProblem(bytes: Buffer, view: DataView, at: number): string | undefined {
   const start = at + RECORD_HEAD_BYTES;
   const end = start > bytes.length ? start : payloadEnd(bytes, at);
   if (end - start < PAYLOAD_BYTES_MIN || bytes[end] !== END_OF_RECORD) return "is not whole";
-  const isRight = intAt(bytes, at + 4) >>> 0 === adler32(bytes, start, end);
-  return isRight && intAt(bytes, at) === 0 ? undefined : "has a wrong checksum";
+  const isRight = view.getInt32(at + 4) === signedAdler32(view, start, end);
+  return isRight && view.getInt32(at) === 0 ? undefined : "has a wrong checksum";
 }
 
 /** Gathers transactions, and makes a run of them. */
@@ -148,12 +149,13 @@ export class RunWriter {
     const count = this.#count;
     const first = last - BigInt(count - 1);
     const bytes = this.#writer.takeCopy();
+    const view = viewOf(bytes);
     this.#writer.shrink();
     this.#count = 0;
     assert(count > 0 && longAt(bytes, ZXID_OFFSET) === first, "zxids are given out in order");
     for (let at = 0, counter = zxidCounter(first); at < bytes.length; counter++) {
-      assert(intAt(bytes, at + ZXID_OFFSET + 4) >>> 0 === counter, "a run has no gaps");
-      at = completeRecord(bytes, at);
+      assert(view.getUint32(at + ZXID_OFFSET + 4) === counter, "a run has no gaps");
+      at = completeRecord(view, at);
     }
     return { first, last, count, bytes };
   }

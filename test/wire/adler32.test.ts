@@ -19,7 +19,7 @@ test("adler32() returns known checksums", () => {
 });
 
 test("adler32() does not overflow on the largest bytes", () => {
-  for (const length of [3799, 3800, 3801, 7600, 100_003]) {
+  for (const length of [11, 12, 71, 3779, 3780, 3791, 3799, 3800, 3801, 7600, 100_003]) {
     const bytes = Buffer.alloc(length, 255);
     expect(adler32(bytes)).toBe(slowAdler32(bytes));
     // The largest sums that an earlier part can pass in.
