@@ -9,6 +9,8 @@ import { multiCreateType } from "../../tree/index.ts";
 
 /** The start of a create2's header. Few multis have these bytes, so few are decoded. */
 const CREATE2_HEADER = Buffer.from([0, 0, 0, OpCode.create2, 0]);
+/** A search stops at each copy of its first byte, and zeros are everywhere. */
+const CREATE2_HINT = CREATE2_HEADER.subarray(3);
 
 /** Returns the positions of the creations that want no stat; null without any create2. */
 export function findPlainCreates(multi: Buffer): ReadonlySet<number> | null {
@@ -37,7 +39,7 @@ export function withoutCreate2(multi: Buffer): Buffer {
 
 /** Returns the operations of a multi with a create2, and none of any other. */
 function readIfCreate2(multi: Buffer, offsets?: number[]): (MultiOp | KeeperOp)[] {
-  if (!multi.includes(CREATE2_HEADER)) return [];
+  if (!multi.includes(CREATE2_HINT) || !multi.includes(CREATE2_HEADER)) return [];
   try {
     const ops = readMultiRequest(new JuteReader(multi), true, offsets);
     return ops.some(({ type }) => type === OpCode.create2) ? ops : [];

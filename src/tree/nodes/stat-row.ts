@@ -34,10 +34,10 @@ export class StatRow implements StatPersisted {
   }
 
   /** Sets what a change of the data changes. */
-  setModified(version: number, stamp: ChangeStamp): void {
+  setModified(version: number, { zxid, timeMs }: ChangeStamp): void {
     const { view, at } = this;
-    view.setBigInt64(at + 8, stamp.zxid);
-    setLongNumber(view, at + 32, stamp.timeMs);
+    view.setBigInt64(at + 8, zxid);
+    setLongNumber(view, at + 32, timeMs);
     view.setInt32(at + 40, version);
   }
 
@@ -170,7 +170,8 @@ export class StatRow implements StatPersisted {
   /** Computes the node's share of the tree's digest again and returns it. */
   refreshDigest(): number {
     const digest = contentDigest(this.contentCrc, this.view, this.at);
-    this.view.setInt32(this.at + 68, digest);
+    // After one unsigned value, V8 would never inline this call again.
+    this.view.setInt32(this.at + 68, digest | 0);
     return digest;
   }
 
