@@ -4,7 +4,7 @@
  */
 import { constants, fsyncSync, openSync, write, writeFileSync } from "node:fs";
 import type { Socket } from "node:net";
-import { makeDirect } from "../../src/server/net/direct-socket.ts";
+import { Chunks, LONG_READ_BYTES, makeDirect } from "../../src/server/net/direct-socket.ts";
 import { JuteWriter } from "../../src/wire/index.ts";
 import { FrameSplitter } from "../raw-frames.ts";
 
@@ -56,7 +56,7 @@ export class Quorum {
       new FrameSplitter(),
     ];
     this.#links.push(link);
-    makeDirect(socket);
+    makeDirect(socket, new Chunks(LONG_READ_BYTES));
     socket.on("data", (chunk: Buffer) => {
       this.#schedule();
       splitter.push(chunk, (bytes, start, end) => {

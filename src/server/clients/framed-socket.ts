@@ -12,6 +12,9 @@ import { BACKLOG_BYTES_MAX, BACKLOG_BYTES_MIN, type OutputLimits } from "../limi
 import { LongReplies } from "./long-replies.ts";
 import type { ClientSocket } from "../net/client-socket.ts";
 
+/** So much output leaves before the end of the turn. The next client then gets the same memory. */
+const EARLY_FLUSH_BYTES = 32 * 1024;
+
 /** Reasons to hold frames back; they flow when no reason is left. */
 export const PauseReason = {
   /** The session is not open yet. */
@@ -231,6 +234,8 @@ export class FramedSocket {
       this.#refuse(error);
     }
     this.#pauseOrResume();
+    // Input arrives between turns, so only a hand-over keeps output back, and that pauses.
+    if (this.out.length >= EARLY_FLUSH_BYTES && !this.#isPaused) this.flush();
   }
 
   #receiveHead(chunk: Buffer, head: Buffer): void {

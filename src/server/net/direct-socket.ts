@@ -15,10 +15,12 @@ import { Readable } from "node:stream";
 
 /** As much as libuv reads at a time. */
 const READ_BYTES = 64 * 1024;
+/** A long packet that arrives in one read need not be joined from its chunks. */
+export const LONG_READ_BYTES = 512 * 1024;
 const BLOCK_BYTES = 16 * 1024;
 
-/** All sockets of a thread read into it. No view of it leaves this file. */
-const received = new Uint8Array(READ_BYTES);
+/** All sockets of a thread read into it. Readers get copies. */
+const received = new Uint8Array(LONG_READ_BYTES);
 
 interface TcpHandle {
   readonly fd: number;
@@ -34,12 +36,18 @@ type WriteCallback = (error?: Error | null) => void;
  * a `Chunks` of its own.
  */
 export class Chunks {
+  /** Takes each read, until `copy`. */
+  readonly inbox: Uint8Array;
   #block = new ArrayBuffer(0);
   #used = BLOCK_BYTES;
 
-  copyOf(source: Uint8Array, length: number): Buffer {
+  constructor(readBytes: number) {
+    this.inbox = received.subarray(0, readBytes);
+  }
+
+  copy(length: number): Buffer {
     const chunk = length > BLOCK_BYTES / 4 ? Buffer.allocUnsafeSlow(length) : this.#cut(length);
-    chunk.set(source.subarray(0, length));
+    chunk.set(received.subarray(0, length));
     return chunk;
   }
 
@@ -53,7 +61,7 @@ export class Chunks {
   }
 }
 
-const sharedChunks = new Chunks();
+const sharedChunks = new Chunks(READ_BYTES);
 
 /**
  * Opens the short way for a socket, which must not go to TLS or to another thread afterwards.
@@ -65,14 +73,14 @@ export function makeDirect(socket: Socket, chunks = sharedChunks): boolean {
   const [buffer, callback] = [unsetField(inner, "kBuffer"), unsetField(inner, "kBufferCb")];
   if (buffer === undefined || callback === undefined) return false;
   if (!isTcp(handle) || socket.connecting) return false;
-  inner[buffer] = received;
+  inner[buffer] = chunks.inbox;
   inner[callback] = (length: number): boolean => {
-    const chunk = chunks.copyOf(received, length);
+    const chunk = chunks.copy(length);
     if (socket.readableFlowing !== true || socket.readableLength > 0) return socket.push(chunk);
     socket.emit("data", chunk);
     return true;
   };
-  handle.useUserBuffer(received);
+  handle.useUserBuffer(chunks.inbox);
   Object.assign(socket, streamReading, { write: directWriter(socket, handle) });
   return true;
 }

@@ -22,7 +22,7 @@ import {
   type SnapshotTaker,
 } from "../../wire/index.ts";
 import type { LinkId } from "../../zab/index.ts";
-import { Chunks, makeDirect } from "../net/direct-socket.ts";
+import { Chunks, LONG_READ_BYTES, makeDirect } from "../net/direct-socket.ts";
 import type { Endpoint } from "../net/endpoint.ts";
 import { formatSocketAddress, peerAddress } from "../net/socket-address.ts";
 import { LinkOutput, type BodyPieces } from "./link-output.ts";
@@ -127,7 +127,7 @@ export class QuorumLinks {
   accept(socket: Socket): void {
     const id = this.#nextInbound;
     this.#nextInbound += 2;
-    makeDirect(socket, new Chunks());
+    makeDirect(socket, new Chunks(LONG_READ_BYTES));
     this.#attach(id, socket).isOpen = true;
     this.#handlers.accepted(id);
     socket.resume();
@@ -140,7 +140,7 @@ export class QuorumLinks {
   dial(id: LinkId, { host, port }: Endpoint): void {
     const socket = this.transport.dial("quorum", { host, port, lookup: this.#lookup }, () => {
       socket.setTimeout(0);
-      makeDirect(socket, new Chunks());
+      makeDirect(socket, new Chunks(LONG_READ_BYTES));
       link.isOpen = true;
       this.#handlers.opened(id);
     });

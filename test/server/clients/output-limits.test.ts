@@ -46,6 +46,14 @@ function replies(from: number, to: number): string[] {
 }
 
 describe("a reply", () => {
+  test("that is long leaves before the end of its turn, behind the earlier ones", () => {
+    const { client } = start();
+    client.beforeTurn(() => client.getData(1, "/"));
+    expect(client.received).toEqual(["session"]);
+    client.beforeTurn(() => client.getData(2, "/big"));
+    expect(client.received.slice(1)).toEqual(replies(1, 2));
+  });
+
   test("of 50 GB fails, and the connection goes on", async () => {
     const { server, client } = start();
     client.request(1, OpCode.multiRead, multiRead(50_000));

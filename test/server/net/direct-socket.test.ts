@@ -8,7 +8,7 @@ import path from "node:path";
 import { setImmediate as turn } from "node:timers/promises";
 import { TLSSocket } from "node:tls";
 import { expect, onTestFinished, test } from "vitest";
-import { makeDirect } from "../../../src/server/net/direct-socket.ts";
+import { Chunks, LONG_READ_BYTES, makeDirect } from "../../../src/server/net/direct-socket.ts";
 
 /** More than the system's buffers of both ends take. */
 const FLOOD_BYTES = 24 * 2 ** 20;
@@ -59,6 +59,20 @@ test("chunks stay as they are while this and other sockets read on", async () =>
   for (const [index, read] of reads.entries()) {
     expect((await read).equals(Buffer.concat(sent[index]!))).toBe(true);
   }
+});
+
+test("a socket with long reads gets its bytes whole, and others keep their short reads", async () => {
+  const [long, short] = [await connectPair(), await directPair()];
+  expect(makeDirect(long.near, new Chunks(LONG_READ_BYTES))).toBe(true);
+  let longest = 0;
+  short.near.on("data", ({ length }: Buffer) => (longest = Math.max(longest, length)));
+  const transfers = [long, short].map(async ({ near, far }) => {
+    const bytes = randomBytes(8 * LONG_READ_BYTES);
+    far.end(bytes);
+    return (await readToEnd(near)).equals(bytes);
+  });
+  expect(await Promise.all(transfers)).toEqual([true, true]);
+  expect(longest).toBeLessThanOrEqual(2 ** 16);
 });
 
 test("bytes that were put back come before later ones", async () => {
