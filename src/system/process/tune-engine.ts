@@ -2,8 +2,8 @@
 import { getHeapStatistics, setFlagsFromString } from "node:v8";
 
 const MiB = 1024 * 1024;
-/** The size of the used heap above which growth is limited, in bytes. */
-const largeHeapBytes = 128 * MiB;
+/** By how many percent the heap may grow between two full collections. */
+const Growth = { byEngine: 0, tight: 40, roomy: 100 } as const;
 /** Milliseconds between two checks of the heap. */
 const checkEveryMs = 2000;
 
@@ -15,19 +15,27 @@ export function tuneEngine(): void {
   setFlagsFromString("--no-parallel-scavenge");
   // Finished compilations would otherwise pile up on other threads, which then keep 20 MiB.
   setFlagsFromString("--no-maglev-destroy-on-background");
-  keepLargeHeapTight();
+  steerHeapGrowth();
 }
 
 /**
- * Limits the growth of a large heap to 40 % between two collections. By default it may more than
- * double. A small heap keeps the default: socket buffers count as well, and a limit would cause
- * several collections a second.
+ * V8 lets a large heap more than double. It gives a small one as little as 8 MiB of room, and new
+ * buffers count against that, so large values would cause several collections a second.
  */
-function keepLargeHeapTight(): void {
+export function chooseGrowthPercent(usedBytes: number, limitBytes: number): number {
+  if (usedBytes >= 128 * MiB) return Growth.tight;
+  return usedBytes < 48 * MiB && limitBytes >= 512 * MiB ? Growth.roomy : Growth.byEngine;
+}
+
+/** A heap that was large once stays tight. */
+function steerHeapGrowth(): void {
+  let percent: number = Growth.byEngine;
   const timer = setInterval(() => {
-    if (getHeapStatistics().used_heap_size < largeHeapBytes) return;
-    clearInterval(timer);
-    setFlagsFromString("--heap-growing-percent=40");
+    const heap = getHeapStatistics();
+    const next = chooseGrowthPercent(heap.used_heap_size, heap.heap_size_limit);
+    if (next !== percent) setFlagsFromString(`--heap-growing-percent=${next}`);
+    percent = next;
+    if (percent === Growth.tight) clearInterval(timer);
   }, checkEveryMs);
   timer.unref();
 }
