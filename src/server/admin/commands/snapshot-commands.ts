@@ -13,7 +13,7 @@ import type { AdminCommand, CommandContext, CommandResult } from "./admin-comman
 
 const NO_RESTORE =
   "A running server does not take a snapshot to restore from: stop all servers of the ensemble, " +
-  "put the snapshot in place of the files in their data folders, and start them again";
+  "and use 'ensemble restore'. 'ensemble docs operate/restore' has the steps";
 
 /** Creates the commands, with a rate limiter of their own. */
 export function createSnapshotCommands(
