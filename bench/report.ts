@@ -108,12 +108,14 @@ export function titleOf(result: RowResult): string {
 export function buildTable(results: readonly RowResult[]): Table {
   const lines: string[][] = [[...HEAD]];
   for (const result of results) {
-    const { row, series } = result;
-    lines.push(...series.map((each) => [row.name, each.side, ...figureCells(summarise(each))]));
+    const { series } = result;
+    lines.push(
+      ...series.map((each) => [titleOf(result), each.side, ...figureCells(summarise(each))]),
+    );
     const ours = summaryOf(result, "ours");
     if (ours === undefined) continue;
     for (const other of series.filter(({ side }) => side !== "ours")) {
-      lines.push([row.name, `÷ ${other.side}`, ...ratioCells(ours, summarise(other))]);
+      lines.push([titleOf(result), `÷ ${other.side}`, ...ratioCells(ours, summarise(other))]);
     }
   }
   return lines;

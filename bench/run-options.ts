@@ -16,6 +16,7 @@ import { MULTI_PARTS, Mix } from "./workload.ts";
 export interface RunOptions {
   readonly sides: readonly ContenderName[];
   readonly rows: readonly Row[];
+  readonly quick: boolean;
   /** Evaluates the rows. Only a quick run of named rows beside ZooKeeper has one. */
   readonly guard: Guard | undefined;
   /** Whether the ratios become the guard's baseline. */
@@ -142,6 +143,7 @@ export function parseRunOptions(args: readonly string[]): RunOptions | undefined
   return {
     sides,
     rows,
+    quick: values.quick,
     guard: values.quick && isComparable ? new Guard(baselineFile.read(), rows) : undefined,
     record: values.record,
     minutes:

@@ -76,7 +76,7 @@ async function main(args: readonly string[]): Promise<void> {
   if (profiles !== undefined) console.log(`\nCPU profiles of our servers: ${profiles}`);
   if (options.record) record(results);
   if (options.guard !== undefined) enforce(options.guard, results);
-  else if (args.includes("--quick")) {
+  else if (options.quick) {
     console.log(
       "\nThe guard has checked NOTHING: it needs named rows on the sides ours and apache",
     );

@@ -3,6 +3,7 @@ import { randomInt } from "node:crypto";
 import type { LoadOptions } from "../load-run.ts";
 import { inTime } from "../loads/in-time.ts";
 import { closeSessions, openSessions, prepareNodes } from "../loads/sessions.ts";
+import { median } from "../numbers.ts";
 import type { RawConnection } from "../raw-connection.ts";
 import { encodeCreate, encodeGetData, encodeMulti, encodeSetData } from "../raw-frames.ts";
 import { USUAL } from "../rows/rows.ts";
@@ -29,6 +30,7 @@ const DIRECTORY_SIZE = 1000;
 /** Several sessions build a tree, so that the server never waits for the next requests. */
 const BUILDERS = 4;
 const CREATES_PER_MULTI = 100;
+const READ_ROUNDS = 5;
 const WATCHERS_MAX = 100;
 const WATCHED_NODES_MAX = 10_000;
 const WATCHES_MS = 1000;
@@ -94,16 +96,19 @@ async function measureNodes(subject: Subject, size: number): Promise<Figures> {
   const session = sessions[0]!;
   const create = (await subject.fullCost(() => buildTree(sessions, size))) / size;
   // Several intervals between snapshots, so that the writes pay their share.
-  const count = 0.3 * Math.max(size, 1e6);
-  const costOf = async (encode: (path: string) => Buffer): Promise<number> => {
+  const requests = 0.3 * Math.max(size, 1e6);
+  const costOf = async (encode: (path: string) => Buffer, count: number): Promise<number> => {
     const work = () => session.succeedAll(count, () => encode(treePath(randomInt(size))));
     return (await subject.fullCost(work)) / count;
   };
   // A multi reports failures in its body. These reads fail if nodes are missing.
-  const read = await costOf((path) => encodeGetData(1, path));
-  const write = await costOf((path) => encodeSetData(1, path, VALUE));
+  const reads: number[] = [];
+  while (reads.length < READ_ROUNDS) {
+    reads.push(await costOf((path) => encodeGetData(1, path), requests / READ_ROUNDS));
+  }
+  const write = await costOf((path) => encodeSetData(1, path, VALUE), requests);
   await closeSessions(sessions);
-  return { cpuUs: { read, write, create }, rssMib: subject.readRssMib() };
+  return { cpuUs: { read: median(reads), write, create }, rssMib: subject.readRssMib() };
 }
 
 async function buildTree(sessions: readonly RawConnection[], size: number): Promise<void> {

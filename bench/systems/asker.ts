@@ -6,7 +6,8 @@ import { replyErrorCode, replyXid } from "../raw-frames.ts";
 interface Waiting {
   readonly xid: number;
   readonly allowedCode: number;
-  readonly resolve: (body: Buffer | null) => void;
+  /** The body is valid only during the call. */
+  readonly take: (body: Buffer | null) => void;
   readonly reject: (error: Error) => void;
 }
 
@@ -23,10 +24,15 @@ export class Asker implements ReplySink {
 
   /** Resolves with the reply's body; with null if it has `allowedCode`. Rejects for other errors. */
   attempt(frame: Buffer, allowedCode: number): Promise<Buffer | null> {
-    // The requests of one pass share a write.
-    if (this.#unsent.push(frame) === 1) setImmediate(() => this.#send());
     return new Promise((resolve, reject) => {
-      this.#waiting.push({ xid: ++this.#xid, allowedCode, resolve, reject });
+      this.#add(frame, allowedCode, (body) => resolve(body && Buffer.from(body)), reject);
+    });
+  }
+
+  /** Resolves with the length of the body. Copies of long ones would cost as much as the servers. */
+  askLength(frame: Buffer): Promise<number> {
+    return new Promise((resolve, reject) => {
+      this.#add(frame, 0, (body) => resolve(body?.length ?? 0), reject);
     });
   }
 
@@ -44,8 +50,8 @@ export class Asker implements ReplySink {
   onReply(chunk: Buffer, start: number, end: number): void {
     const [first, code] = [this.#waiting.shift(), replyErrorCode(chunk, start)];
     if (first?.xid !== replyXid(chunk, start)) throw new Error("Replies are out of order");
-    if (code === 0) first.resolve(Buffer.from(chunk.subarray(start + REPLY_HEADER_BYTES, end)));
-    else if (code === first.allowedCode) first.resolve(null);
+    if (code === 0) first.take(chunk.subarray(start + REPLY_HEADER_BYTES, end));
+    else if (code === first.allowedCode) first.take(null);
     else first.reject(new Error(`A request has failed with ${code}`));
   }
 
@@ -55,6 +61,12 @@ export class Asker implements ReplySink {
 
   onClosed(error: Error): void {
     for (const { reject } of this.#waiting.splice(0)) reject(error);
+  }
+
+  #add(frame: Buffer, allowedCode: number, take: Waiting["take"], reject: Waiting["reject"]): void {
+    // The requests of one pass share a write.
+    if (this.#unsent.push(frame) === 1) setImmediate(() => this.#send());
+    this.#waiting.push({ xid: ++this.#xid, allowedCode, take, reject });
   }
 
   #send(): void {

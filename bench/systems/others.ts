@@ -72,7 +72,7 @@ export const solrState: System = async (sessions, { valueBytes }) => {
   const change = async (): Promise<void> => {
     const reading = sessions.map(async (session) => {
       await new Promise((resolve) => (session.connection.onNotification = resolve));
-      const { length } = await session.ask(read);
+      const length = await session.askLength(read);
       if (length !== 4 + valueBytes + STAT_BYTES) throw new Error(`A state has ${length} bytes`);
     });
     await Promise.all([writer.ask(write), ...reading]);

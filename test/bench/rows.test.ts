@@ -81,7 +81,7 @@ describe("the guard, with a recorded ratio of 0.1", () => {
     expect(ratiosOf([{ ...result(rounds(5)), isJvmCold: true }])).toEqual({});
   });
 
-  test("records nothing that was measured on a busy machine, and the figures say so", () => {
+  test("records nothing that was measured on a busy machine, and the figures mark the row", () => {
     const busy = result([round(5, { othersCpuShare: 0.3 })], [round(50, { othersCpuShare: 0.3 })]);
     expect(ratiosOf([busy])).toEqual({});
     expect(buildFigures([busy])[1]![0]).toBe("reads-1 (busy machine)");
@@ -196,11 +196,27 @@ describe("options", () => {
 test.each([
   ["", "## Figures\n\n$& new\n"],
   ["mine\n", "mine\n\n## Figures\n\n$& new\n"],
-  ["# A\n\n## Figures\n\nold\n\nold\n", "# A\n\n## Figures\n\n$& new\n"],
-  ["## Figures\n\nold\n\n## B\n\nmine\n", "## Figures\n\n$& new\n\n## B\n\nmine\n"],
+  ["# A\n\n## Figures\n\n- Machine: old\n\n| old |\n", "# A\n\n## Figures\n\n$& new\n"],
+  ["## Figures\n\n## B\n\nmine\n", "## Figures\n\n$& new\n\n## B\n\nmine\n"],
 ])("--markdown keeps the other text of %j", (before, after) => {
   const file = join(temporaryFolder(), "page.md");
   writeFileSync(file, before);
   writeFigures(file, "$& new");
   expect(readFileSync(file, "utf8")).toBe(after);
+});
+
+test.each(["mine", "| mine |", "- Machine: old\n\n| old |\n\n- mine"])(
+  "--markdown refuses to replace %j, before the run and after it",
+  (text) => {
+    const [file, page] = [join(temporaryFolder(), "page.md"), `## Figures\n\n${text}\n`];
+    writeFileSync(file, page);
+    expect(() => parseRunOptions(["--markdown", file])).toThrow("text that no run wrote");
+    expect(() => writeFigures(file, "new")).toThrow("text that no run wrote");
+    expect(readFileSync(file, "utf8")).toBe(page);
+  },
+);
+
+test("--markdown finds out before the run that it cannot write", () => {
+  const file = join(temporaryFolder(), "x".repeat(300));
+  expect(() => parseRunOptions(["--markdown", file])).toThrow("is not a file to write");
 });
