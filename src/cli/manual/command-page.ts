@@ -42,7 +42,8 @@ const OWN_CODES = `Some commands have codes of their own:
 
 | Command | Codes |
 | --- | --- |
-| \`server\` | ZooKeeper's: 2 for a wrong configuration, 3 for an unusable folder. Also 65 for another ensemble's disk, 74 for a failed disk |
+| \`server\` | ZooKeeper's: 2 for a wrong configuration, 3 for an unusable folder |
+| | Also 65 for another ensemble's disk, 74 for a failed disk |
 | \`status\` | 1 if the ensemble is degraded, 4 if it is down |
 | \`inspect\` | 2 for a damaged file; 1 for all other errors, also a wrong command line |
 | \`import\`, \`mirror\` | 3 if others have changed the nodes meanwhile |

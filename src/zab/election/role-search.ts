@@ -36,7 +36,7 @@ export class RoleSearch {
   #designated: bigint | undefined;
   /** The earliest time of the next election. */
   #beginAtMs = 0;
-  #rejectionCount = 0;
+  #failedJoinCount = 0;
   /** The result of the last search. */
   #found = { leader: 0n, atMs: 0, hasClaimed: false };
   #failedJoins: FailedJoins | undefined;
@@ -83,8 +83,8 @@ export class RoleSearch {
     );
     const isLost = successor === undefined && designated === undefined;
     const pauseMsMax = isLost ? observers.electionDelayMs : 0;
-    this.#rejectionCount = rejection !== undefined || isRepeated ? this.#rejectionCount + 1 : 0;
-    const outMs = this.#rejectionCount > QUICK_REJECTIONS_MAX ? timing.tickMs : 0;
+    this.#failedJoinCount = rejection !== undefined || isRepeated ? this.#failedJoinCount + 1 : 0;
+    const outMs = this.#failedJoinCount > QUICK_REJECTIONS_MAX ? timing.tickMs : 0;
     this.#beginAtMs = nowMs + outMs + observerPauseMs(this.#context, pauseMsMax);
     this.#others.clear(!hasServed && leader === sid && nowMs - atMs >= patienceMs);
     this.#designated = designated;
