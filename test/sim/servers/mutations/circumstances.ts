@@ -285,3 +285,18 @@ export const deposedReaders: Partial<SimOptions> = {
     clientResetEveryMs: 100,
   },
 };
+
+/** The leader's answer to a round of reads is often late, while the other servers commit writes. */
+export const lateRounds: Partial<SimOptions> = {
+  ...calmBursts,
+  isFaultless: false,
+  isLinearizable: true,
+  clients: 8,
+  requestEveryMs: 40,
+  burstMax: 1,
+  writeShare: 0.3,
+  syncShare: 0,
+  faultyMs: 4_000,
+  disk: { syncMinMs: 0, syncMaxMs: 2 },
+  network: { delayMinMs: 0, delayMaxMs: 1, spikeChance: 0.02, spikeMs: 100 },
+};

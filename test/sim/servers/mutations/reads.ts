@@ -1,5 +1,5 @@
 /** Defects of linearizable reads. */
-import { calmBursts, deposedReaders } from "./circumstances.ts";
+import { calmBursts, deposedReaders, lateRounds } from "./circumstances.ts";
 import type { Mutation } from "./mutation.ts";
 
 const seenIn = "own rule: linearizable reads";
@@ -24,7 +24,7 @@ export const readMutations: readonly Mutation[] = [
     name: "round-joined-late",
     defect: "a read joins a round that has left already",
     seenIn,
-    override: deposedReaders,
+    override: lateRounds,
     edits: [
       {
         file,
