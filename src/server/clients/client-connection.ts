@@ -77,7 +77,7 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
   readonly meter: Meter;
   readonly frames: FramedSocket;
   readonly #gate: ClientGate;
-  /** Replies written here are sent at the end of the turn. */
+  /** Replies written here are sent by the end of the turn. */
   readonly #replies: ReplyWriter;
   readonly #reader = new JuteReader();
   readonly #pending: PendingRequests;

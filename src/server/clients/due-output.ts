@@ -1,5 +1,5 @@
 /**
- * The connections with output. Replies leave at the end of their turn. One change may have any
+ * The connections with output. Replies leave by the end of their turn. One change may have any
  * number of watchers, so connections that have only events take turns.
  */
 import type { ClientConnection } from "./client-connection.ts";

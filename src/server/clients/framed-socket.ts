@@ -85,6 +85,8 @@ export class FramedSocket {
   /** What the requests that wait for an answer will grow into, in bytes. */
   expectedBytes = 0;
   #isResting = false;
+  /** Once in a turn, so that the backlog still limits what one client gets in it. */
+  #hasFlushedEarly = false;
   #isClosed = false;
   #silence: { readonly timeoutMs: number; readonly expired: () => void } | undefined;
   #isSilenceAllowed = false;
@@ -190,7 +192,7 @@ export class FramedSocket {
 
   /** Sends what is in `out`. */
   flush(): void {
-    this.#isResting = false;
+    this.#isResting = this.#hasFlushedEarly = false;
     if (this.#long?.isSending === true) return;
     if (this.out.length === 0 || this.socket.destroyed) return;
     const isTaken = this.out.sendTo(this.socket);
@@ -235,7 +237,9 @@ export class FramedSocket {
     }
     this.#pauseOrResume();
     // Input arrives between turns, so only a hand-over keeps output back, and that pauses.
-    if (this.out.length >= EARLY_FLUSH_BYTES && !this.#isPaused) this.flush();
+    if (this.out.length < EARLY_FLUSH_BYTES || this.#isPaused || this.#hasFlushedEarly) return;
+    this.flush();
+    this.#hasFlushedEarly = true;
   }
 
   #receiveHead(chunk: Buffer, head: Buffer): void {

@@ -42,9 +42,9 @@ export interface QuorumLinkHandlers {
 
 /**
  * Reasons not to read a link: its snapshot waits for the disk, its transactions wait for the disk,
- * or its requests wait for the end of a hand-over.
+ * its requests wait for the end of a hand-over, or it has brought enough for one turn.
  */
-export type LinkPause = "snapshot" | "disk" | "hand-over";
+export type LinkPause = "snapshot" | "disk" | "hand-over" | "turn";
 
 export interface QuorumLinkOptions {
   readonly dataBytesMax: number;
@@ -80,12 +80,16 @@ interface Link {
   readonly openedAtMs: number;
   /** Whether the transport has handed the socket over. Earlier bytes belong to a login. */
   isOpen: boolean;
+  /** Bytes received since the last flush or rest. */
+  turnBytes: number;
   progressAtMs: number;
   receivedCount: number;
   requestCount: number;
   sentCount: number;
 }
 
+/** Limits on memory are checked between turns, so a link rests after this much input. */
+const TURN_BYTES_MAX = 2 * 1024 * 1024;
 const CONNECT_TIMEOUT_MS = 5000;
 /** Longest silence of a link that is being closed, in ms. */
 const CLOSE_TIMEOUT_MS = 1000;
@@ -240,6 +244,7 @@ export class QuorumLinks {
     const link = this.#links.get(id);
     if (link === undefined) return;
     const { socket, output, holds } = link;
+    this.release(id, "turn");
     endRequests(link);
     output.flush();
     if (socket.connecting || output.isWaiting || holds.size > 0) {
@@ -260,6 +265,7 @@ export class QuorumLinks {
     for (const link of this.#links.values()) {
       endRequests(link);
       link.output.flush();
+      link.turnBytes = 0;
     }
   }
 
@@ -270,6 +276,14 @@ export class QuorumLinks {
     const sid = data.readBigInt64BE(0);
     if (this.transport.confirm(socket, sid)) return;
     throw new WireError("bad-value", `The learner's credentials are not those of server ${sid}`);
+  }
+
+  #countInput(link: Link, bytes: number): void {
+    link.turnBytes += bytes;
+    if (link.turnBytes < TURN_BYTES_MAX) return;
+    link.turnBytes = 0;
+    this.hold(link.id, "turn");
+    setImmediate(() => this.release(link.id, "turn"));
   }
 
   #noteProgress(link: Link): void {
@@ -300,6 +314,7 @@ export class QuorumLinks {
       holds: new Set(),
       openedAtMs: performance.now(),
       isOpen: false,
+      turnBytes: 0,
       progressAtMs: 0,
       receivedCount: 0,
       requestCount: 0,
@@ -317,6 +332,7 @@ export class QuorumLinks {
     });
     socket.on("data", (chunk: Buffer) => {
       if (!link.isOpen) return;
+      this.#countInput(link, chunk.length);
       try {
         stream.push(chunk);
       } catch (error) {

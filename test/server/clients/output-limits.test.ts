@@ -46,12 +46,16 @@ function replies(from: number, to: number): string[] {
 }
 
 describe("a reply", () => {
-  test("that is long leaves before the end of its turn, behind the earlier ones", () => {
-    const { client } = start();
+  test("that is long leaves before the end of its turn, in order and only once", () => {
+    const { server, client } = start();
     client.beforeTurn(() => client.getData(1, "/"));
     expect(client.received).toEqual(["session"]);
     client.beforeTurn(() => client.getData(2, "/big"));
+    client.beforeTurn(() => client.getData(3, "/big"));
     expect(client.received.slice(1)).toEqual(replies(1, 2));
+    server.processor.flush();
+    client.beforeTurn(() => client.getData(4, "/big"));
+    expect(client.received.slice(1)).toEqual(replies(1, 4));
   });
 
   test("of 50 GB fails, and the connection goes on", async () => {
