@@ -15,7 +15,7 @@ export function tuneEngine(): void {
   setFlagsFromString("--no-parallel-scavenge");
   // Finished compilations would otherwise pile up on other threads, which then keep 20 MiB.
   setFlagsFromString("--no-maglev-destroy-on-background");
-  steerHeapGrowth();
+  controlHeapGrowth();
 }
 
 /**
@@ -28,7 +28,7 @@ export function chooseGrowthPercent(usedBytes: number, limitBytes: number): numb
 }
 
 /** A heap that was large once stays tight. */
-function steerHeapGrowth(): void {
+function controlHeapGrowth(): void {
   let percent: number = Growth.byEngine;
   const timer = setInterval(() => {
     const heap = getHeapStatistics();
