@@ -1,4 +1,4 @@
-import { readFileSync, writeFileSync } from "node:fs";
+import { readFileSync, readdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test, vi } from "vitest";
 import type { LoadResult } from "../../bench/load-run.ts";
@@ -185,16 +185,21 @@ describe("options", () => {
     expect(parse("--set snapCount=1000000").config).toEqual({ snapCount: "1000000" });
   });
 
-  test.each(["--rows x", "--side x", "--set x", "--against x", "--servers 1.5"])(
-    "%s is refused",
-    (line) => {
-      expect(() => parse(line)).toThrow(`Cannot read ${line.replace(" ", ': "')}"`);
-    },
-  );
+  test.each([
+    "--rows x",
+    "--side x",
+    "--set x",
+    "--against x",
+    "--markdown x.json",
+    "--servers 1.5",
+  ])("%s is refused", (line) => {
+    expect(() => parse(line)).toThrow(`Cannot read ${line.replace(" ", ': "')}"`);
+  });
 });
 
 test.each([
   ["", "## Figures\n\n$& new\n"],
+  ["mine\r\n", "mine\r\n\r\n## Figures\r\n\r\n$& new\r\n"],
   ["mine\n", "mine\n\n## Figures\n\n$& new\n"],
   ["# A\n\n## Figures\n\n- Machine: old\n\n| old |\n", "# A\n\n## Figures\n\n$& new\n"],
   ["## Figures\n\n## B\n\nmine\n", "## Figures\n\n$& new\n\n## B\n\nmine\n"],
@@ -205,7 +210,7 @@ test.each([
   expect(readFileSync(file, "utf8")).toBe(after);
 });
 
-test.each(["mine", "| mine |", "- Machine: old\n\n| old |\n\n- mine"])(
+test.each(["mine", "| mine |", "- Machine: old\n- Note: mine\n\n| old |"])(
   "--markdown refuses to replace %j, before the run and after it",
   (text) => {
     const [file, page] = [join(temporaryFolder(), "page.md"), `## Figures\n\n${text}\n`];
@@ -217,6 +222,13 @@ test.each(["mine", "| mine |", "- Machine: old\n\n| old |\n\n- mine"])(
 );
 
 test("--markdown finds out before the run that it cannot write", () => {
-  const file = join(temporaryFolder(), "x".repeat(300));
+  const file = join(temporaryFolder(), `${"x".repeat(300)}.md`);
   expect(() => parseRunOptions(["--markdown", file])).toThrow("is not a file to write");
+});
+
+test("the check of --markdown leaves a link to a missing file as it is", () => {
+  const folder = temporaryFolder();
+  symlinkSync("gone.md", join(folder, "link.md"));
+  parseRunOptions(["--markdown", join(folder, "link.md")]);
+  expect(readdirSync(folder)).toEqual(["link.md"]);
 });
