@@ -2,7 +2,7 @@
  * The admin server of real servers: its commands and who may run them, the probes while a server
  * starts, serves and has no quorum, and a port that is already in use.
  */
-import { appendFile } from "node:fs/promises";
+import { appendFile, mkdir, writeFile } from "node:fs/promises";
 import { createServer, type AddressInfo } from "node:net";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import type { EnsembleClient } from "../../src/client/index.ts";
@@ -14,6 +14,8 @@ import { superUser } from "../support/checks/tree-dump.ts";
 import { connect } from "../support/strict-client.ts";
 import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 import { eventually } from "../support/eventually.ts";
+import { temporaryFolder } from "../support/temporary-folder.ts";
+import { CommandRun } from "./support/command-run.ts";
 
 const superDigestKey = "DigestAuthenticationProvider.superDigest";
 const asSuper = { headers: { Authorization: `digest ${superUser.auth}` } };
@@ -176,6 +178,20 @@ describe("The admin server", () => {
     const answer = await askAdmin(port, "/commands/restore", request);
     expect(answer.statusCode).toBe(501);
     expect(answer.body.toString()).toContain("stop all servers");
+    const long = await askAdmin(port, "/commands/restore", { ...request, body: Buffer.alloc(1e5) });
+    expect(long.statusCode).toBe(413);
+    expect(long.body.toString()).toContain("use 'ensemble restore'");
+  });
+
+  test("names a snapshot so that 'ensemble restore' takes it", async () => {
+    const { headers, body } = await askAdmin(port, "/commands/snapshot", asSuper);
+    const [folder, zxid] = [temporaryFolder(), String(headers["last_zxid"])];
+    expect(headers["content-disposition"]).toBe(`attachment; filename="snapshot.${zxid.slice(2)}"`);
+    await mkdir(`${folder}/saved/version-2`, { recursive: true });
+    await writeFile(`${folder}/saved/version-2/snapshot.${zxid.slice(2)}`, body);
+    const restore = new CommandRun(folder, "restore", "saved", "restored", "--snapshot-only");
+    expect(await restore.exit, restore.output).toBe(0);
+    expect(restore.output).toContain(zxid);
   });
 });
 

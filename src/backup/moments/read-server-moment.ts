@@ -236,7 +236,8 @@ async function noSnapshot(search: Search): Promise<BackupError> {
   const [oldest] = files.snapshots;
   if (oldest === undefined) {
     await refuseStrayFiles([files.home], 0n);
-    return new BackupError("not-found", `'${source}' has no snapshot`);
+    const expected = "expected a file version-2/snapshot.ZXID, with the zxid in hex and without 0x";
+    return new BackupError("not-found", `'${source}' has no snapshot: ${expected}`);
   }
   if (usableSnapshots(search).length > 0) {
     return refusal(source, {

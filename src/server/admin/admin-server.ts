@@ -20,6 +20,7 @@ import { peerAddress } from "../net/socket-address.ts";
 import { certificateOf, serveHttps, type ServerTls } from "../tls/index.ts";
 import { allowMethods, type Method } from "./allowed-methods.ts";
 import { AdminCommands, type CommandAnswer } from "./commands/admin-commands.ts";
+import { NO_RESTORE } from "./commands/snapshot-commands.ts";
 import { hostProblem } from "./guard-host.ts";
 import { formatJson } from "./json-text.ts";
 import type { ProbeAnswer, Probes } from "./probes.ts";
@@ -63,7 +64,8 @@ export class AdminServer {
   async listen(): Promise<void> {
     const { config, logger } = this.#options;
     const where = { address: config.address, port: config.port };
-    this.#server.on("request", withoutBody(await createApp(this.#options)));
+    const reason = `this port reads none. ${NO_RESTORE}`;
+    this.#server.on("request", withoutBody(await createApp(this.#options), reason));
     try {
       await listen(this.#server, { host: config.address, port: config.port }, { what: "admin" });
       logger.info("Admin server is listening", { ...where, port: this.port });

@@ -9,9 +9,12 @@ const DROPPED_BYTES_MAX = 16 * 1024 * 1024;
 
 /**
  * Returns a listener that drops the body of each request. One that announces a long body gets the
- * status 413. One that goes on sending loses its connection.
+ * status 413, with the `reason`. One that goes on sending loses its connection.
  */
-export function withoutBody(listener: RequestListener): RequestListener {
+export function withoutBody(
+  listener: RequestListener,
+  reason = "this port reads none",
+): RequestListener {
   return (request, response) => {
     let bytes = 0;
     request.on("data", ({ length }: Buffer) => {
@@ -22,7 +25,7 @@ export function withoutBody(listener: RequestListener): RequestListener {
       listener(request, response);
       return;
     }
-    const error = `Expected a body of at most ${formatLimit(BODY_BYTES_MAX)}: this port reads none`;
+    const error = `Expected a body of at most ${formatLimit(BODY_BYTES_MAX)}: ${reason}`;
     response.writeHead(413, { "Content-Type": "application/json" });
     response.end(`${JSON.stringify({ error })}\n`);
   };

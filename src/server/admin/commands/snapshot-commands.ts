@@ -3,7 +3,7 @@
  * in ZooKeeper's format, and sends the file; `restore` is refused. The rate of snapshots is
  * limited, because each costs a pass over the whole tree and time of the disk.
  */
-import { open, readdir, type FileHandle } from "node:fs/promises";
+import { open, readdir } from "node:fs/promises";
 import path from "node:path";
 import type { Clock, Logger } from "../../../base/index.ts";
 import type { AdminConfig } from "../../../config/index.ts";
@@ -11,7 +11,7 @@ import { formatHex } from "../../../wire/index.ts";
 import { RateLimiter } from "../rate-limiter.ts";
 import type { AdminCommand, CommandContext, CommandResult } from "./admin-command.ts";
 
-const NO_RESTORE =
+export const NO_RESTORE =
   "A running server does not take a snapshot to restore from: stop all servers of the ensemble, " +
   "and use 'ensemble restore'. 'ensemble docs operate/restore' has the steps";
 
@@ -52,19 +52,25 @@ export function createSnapshotCommands(
 
 async function takeSnapshot({ facts, parameters }: CommandContext): Promise<CommandResult> {
   const zxid = await facts.replica.takeSnapshot();
-  const file = await openSnapshot(facts.folders.data, zxid);
+  const name = await findSnapshot(facts.folders.data, zxid);
+  const file = await open(path.join(facts.folders.data, name), "r");
   const { size } = await file.stat();
   const headers = { last_zxid: formatHex(zxid), snapshot_size: String(size) };
   const isStreaming = (parameters.get("streaming") ?? "true").toLowerCase() === "true";
-  if (isStreaming) return { headers, file };
+  if (isStreaming) {
+    return {
+      headers: { ...headers, "Content-Disposition": `attachment; filename="${name}"` },
+      file,
+    };
+  }
   await file.close();
   return { headers };
 }
 
-/** Opens the file of a snapshot, compressed or not. */
-async function openSnapshot(folder: string, zxid: bigint): Promise<FileHandle> {
+/** Returns the file name of a snapshot, compressed or not. */
+async function findSnapshot(folder: string, zxid: bigint): Promise<string> {
   const stem = `snapshot.${zxid.toString(16)}`;
   const names = await readdir(folder);
   const name = names.find((each) => [stem, `${stem}.gz`, `${stem}.snappy`].includes(each));
-  return open(path.join(folder, name ?? stem), "r");
+  return name ?? stem;
 }
