@@ -45,6 +45,8 @@ export class PeerReach {
   /** These servers open their quorum port only to lead, or log each trial as an error. */
   readonly #unfit = new Set<bigint>();
   readonly #trials = new Set<Socket>();
+  /** The servers that were heard since the last round of trials. */
+  readonly #heard = new Set<bigint>();
   #timer: NodeJS.Timeout | undefined;
 
   constructor(inner: PeerTransport, options: ReachOptions) {
@@ -89,6 +91,7 @@ export class PeerReach {
   heard(sid: bigint, isCurrent: boolean): void {
     if (isCurrent) {
       this.#unfit.delete(sid);
+      this.#tryAgain(sid);
       return;
     }
     const endpoint = this.#options.view.electionEndpoints.get(sid);
@@ -100,14 +103,17 @@ export class PeerReach {
 
   start(): void {
     let round = 0;
-    this.#timer = setInterval(
-      () => this.#tryPorts(round++ % TRIALS_PER_REST === 0),
-      TRIAL_MS,
-    ).unref();
+    this.#timer = setInterval(() => {
+      for (const socket of this.#trials) socket.destroy();
+      this.#trials.clear();
+      this.#heard.clear();
+      this.#tryPorts(round++ % TRIALS_PER_REST === 0);
+    }, TRIAL_MS).unref();
   }
 
   stop(): void {
     clearInterval(this.#timer);
+    this.#timer = undefined;
     for (const socket of this.#trials) socket.destroy();
   }
 
@@ -120,11 +126,17 @@ export class PeerReach {
     );
   }
 
-  #tryPorts(triesAll: boolean): void {
+  /** Failures from while a server was down must not keep a hand-over from it once it is back. */
+  #tryAgain(sid: bigint): void {
+    if (this.#timer === undefined || this.#failing.size === 0 || this.#heard.has(sid)) return;
+    const ports = this.#ports().filter((port) => port.sid === sid && port.kind === "quorum");
+    if (ports.length > 0) this.#heard.add(sid);
+    this.#tryPorts(false, ports);
+  }
+
+  #tryPorts(triesAll: boolean, ports = this.#ports()): void {
     const { view, lookup } = this.#options;
-    for (const socket of this.#trials) socket.destroy();
-    this.#trials.clear();
-    for (const { sid, kind, endpoint, address } of this.#ports()) {
+    for (const { sid, kind, endpoint, address } of ports) {
       if (view.active.servers.get(sid)?.role !== "participant" || this.#unfit.has(sid)) continue;
       if (!triesAll && !this.#failing.has(address)) continue;
       const socket = this.transport.dial(kind, { ...endpoint, lookup }, () => socket.end());
