@@ -6,6 +6,7 @@
  */
 import { once } from "node:events";
 import { connect, createServer } from "node:net";
+import { Turns } from "../../src/server/replica/turns.ts";
 import { eventually } from "../../test/support/eventually.ts";
 import { Clients } from "./clients.ts";
 import { Quorum } from "./quorum.ts";
@@ -13,16 +14,11 @@ import { Quorum } from "./quorum.ts";
 const [id = 0, serverCount = 1, clientPort = 0, leaderPort = 0] = process.argv.slice(2).map(Number);
 const [host, noDelay] = ["127.0.0.1", true];
 
-let isDue = false;
-function schedule(): void {
-  if (isDue) return;
-  isDue = true;
-  setImmediate(() => {
-    isDue = false;
-    quorum.takeTurn();
-    clients.flush();
-  });
-}
+const turns = new Turns(
+  { monotonicMs: () => performance.now(), wallMs: () => Date.now() },
+  { begin: () => undefined, work: () => quorum.takeTurn(), flush: () => clients.flush() },
+);
+const schedule = (): void => turns.schedule();
 
 const clients: Clients = new Clients(() => quorum.writes);
 const quorum = new Quorum(id, (frames, isOwn) => clients.apply(frames, isOwn), schedule);
@@ -37,6 +33,9 @@ if (id === 0) {
   await once(socket, "connect");
   quorum.addLink(socket);
 }
-const server = createServer({ noDelay }, (socket) => clients.add(socket, schedule));
+const server = createServer({ noDelay }, (socket) => {
+  clients.add(socket, schedule);
+  turns.extend();
+});
 await once(server.listen({ host, port: clientPort, backlog: 1024 }), "listening");
 console.log("Serving");

@@ -6,6 +6,8 @@ import type { Clock } from "../../base/index.ts";
 
 /** Milliseconds between two turns when nothing else happens. */
 const TICK_EVERY_MS = 20;
+/** A turn waits for more connections only until its first input is this old. */
+const EXTENSION_MS_MAX = 2;
 
 /** The steps of a turn, in order. */
 export interface TurnSteps {
@@ -23,6 +25,7 @@ export class Turns {
   #isDue = false;
   #isFlushing = false;
   #isStopped = false;
+  #isExtended = false;
   #nowMs = 0;
   #timer: NodeJS.Timeout | undefined;
 
@@ -54,6 +57,14 @@ export class Turns {
     setImmediate(this.#take);
   }
 
+  /**
+   * Lets the next turn take the inputs of one more pass. Node accepts one connection in a pass, so
+   * each of many new sessions would otherwise cost its own packets and its own sync.
+   */
+  extend(): void {
+    this.#isExtended = true;
+  }
+
   stop(): void {
     this.#isStopped = true;
     clearInterval(this.#timer);
@@ -61,8 +72,15 @@ export class Turns {
 
   readonly #take = (): void => {
     if (this.#isStopped) return;
-    this.#nowMs = this.#clock.monotonicMs();
-    this.#steps.work(this.#nowMs);
+    const nowMs = this.#clock.monotonicMs();
+    const waits = this.#isExtended && nowMs - this.#nowMs < EXTENSION_MS_MAX;
+    this.#isExtended = false;
+    if (waits) {
+      setImmediate(this.#take);
+      return;
+    }
+    this.#nowMs = nowMs;
+    this.#steps.work(nowMs);
     this.#isDue = false;
     this.#isFlushing = true;
     this.#steps.flush();

@@ -168,6 +168,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
   add(connection: ClientConnection): void {
     this.#connections.add(connection);
     this.#hold.added(connection);
+    this.#replica().turns.extend();
   }
 
   connect(connection: ClientConnection, request: ConnectRequest): void {

@@ -165,7 +165,7 @@ export class ScriptedServer {
         if (request.type !== OpCode.sync) this.#requests.push({ ...request, authInfo });
       },
     };
-    const turns = { nowMs: () => this.processor.nowMs() };
+    const turns = { nowMs: () => this.processor.nowMs(), extend: () => undefined };
     const parts = { tree, peer, links, turns, isServing: true, requestBytesMax: 1_000_000 };
     Object.assign(parts, { ensembleRequestBytesMax: parts.requestBytesMax });
     return { ...parts, schedule: () => undefined } as unknown as Replica;
