@@ -187,10 +187,11 @@ test("a run without names fails unless all slices have passed", async () => {
 test("a slice ends when its run is killed", async () => {
   const { start, write } = makeRepository();
   write("task", "#!/bin/sh\ntrap 'echo ended >>../ran' TERM\necho begun >>../ran\nsleep 200\n");
-  const { child, ran } = start("nightly");
+  const { child, ran, ended } = start("nightly");
   await expect.poll(ran).toEqual(["begun"]);
   child.kill("SIGKILL");
   await expect.poll(ran).toContain("ended");
+  await ended;
 });
 
 test("a wrong name is refused before anything runs", async () => {
