@@ -2,6 +2,7 @@
 import { cpSync, readFileSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import type { Status } from "../../../src/diagnose/status/status-result.ts";
+import { askFourLetterWord } from "../clients/four-letter-word.ts";
 import { ENTRY_POINT } from "../entry-point.ts";
 import { eventually } from "../eventually.ts";
 import { runCommand } from "../processes/run-command.ts";
@@ -64,6 +65,11 @@ export async function whenReported(
   id: number,
   problem: string | null,
 ): Promise<Status> {
+  // A server that still starts would change what `status` says about the others.
+  for (const { host, ports } of group.members.filter((member) => group.isRunning(member.id))) {
+    const answers = () => askFourLetterWord(host, ports.client, "srvr").then(Boolean, () => false);
+    await eventually(`port ${ports.client} answers`, answers, 60_000);
+  }
   let status!: Status;
   const isReported = async (): Promise<boolean> => {
     const { stdout } = await command("status", "--json", "-s", group.connectString());
