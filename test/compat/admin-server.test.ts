@@ -59,6 +59,7 @@ function isExpectedToDiffer(command: string, isReplicated: boolean): boolean {
   return isReplicated && /^(?:initial_configuration|icfg)$/u.test(command);
 }
 
+const SESSION_MS_MAX = 30_000;
 const groups: TestEnsemble[] = [];
 const clients: EnsembleClient[] = [];
 
@@ -66,7 +67,11 @@ const clients: EnsembleClient[] = [];
  * Starts `count` servers of one kind. Returns them, their admin ports by id, and the leader's id.
  */
 async function start(kind: Program, count: number) {
-  const config = { ...superUser.config, "admin.rateLimiterIntervalInMS": 0 };
+  const config = {
+    ...superUser.config,
+    "admin.rateLimiterIntervalInMS": 0,
+    maxSessionTimeout: SESSION_MS_MAX,
+  };
   const group = await layOutSteady(count, config);
   groups.push(group);
   const ports = await enableAdminServers(group);
@@ -78,7 +83,7 @@ async function start(kind: Program, count: number) {
 type Started = Awaited<ReturnType<typeof start>>;
 
 async function visit({ group }: Started, id: number): Promise<void> {
-  const client = await connect(group.connectString(id));
+  const client = await connect(group.connectString(id), { sessionTimeoutMs: SESSION_MS_MAX });
   clients.push(client);
   await client.create("/eph-", "", { mode: "ephemeralSequential" });
   await client.exists("/", { watch: () => undefined });
@@ -133,6 +138,17 @@ describe("Ensemble's admin server, compared with ZooKeeper's", () => {
 
   test("returns the same keys and types on a standalone server", async () => {
     await compareAll([apache, 1], [ensemble, 1]);
+  });
+
+  test("adds the timeout that a session asked for, if it got less", async () => {
+    const sessionTimeoutMs = 2 * SESSION_MS_MAX;
+    const client = await connect(ensemble.group.connectString(1), { sessionTimeoutMs });
+    const { body } = await askAdmin(ensemble.ports[0]!, "/commands/connections");
+    await client.close();
+    const { connections } = JSON.parse(body.toString()) as { connections: object[] };
+    expect(connections.filter((each) => "asked_timeout" in each)).toMatchObject([
+      { session_timeout: SESSION_MS_MAX, asked_timeout: sessionTimeoutMs },
+    ]);
   });
 
   test("returns the same errors", async () => {
