@@ -186,7 +186,14 @@ test("a run without names fails unless all slices have passed", async () => {
 
 test("a slice ends when its run is killed", async () => {
   const { start, write } = makeRepository();
-  write("task", "#!/bin/sh\ntrap 'echo ended >>../ran' TERM\necho begun >>../ran\nsleep 200\n");
+  // `timeout` passes a signal on only once it waits, and only to processes that exist by then.
+  const lines = [
+    "#!/bin/sh",
+    "trap 'echo ended >>../ran' TERM",
+    "while grep -q '^State:.[RD]' /proc/$PPID/status; do sleep 0.01; done",
+    "sh -c 'echo begun >>../ran; exec sleep 200'",
+  ];
+  write("task", `${lines.join("\n")}\n`);
   const { child, ran, ended } = start("nightly");
   await expect.poll(ran).toEqual(["begun"]);
   child.kill("SIGKILL");
