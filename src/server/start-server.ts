@@ -49,6 +49,7 @@ import type { RequestProcessorOptions } from "./requests/processor-options.ts";
 import { RequestProcessor } from "./requests/request-processor.ts";
 import { rereadDiskKeys } from "./reread-disk-keys.ts";
 import { SettingsInForce, type Reloaded } from "./settings-in-force.ts";
+import { createStop } from "./stop-server.ts";
 import { ServerTls } from "./tls/index.ts";
 import { checkWorkers } from "./workers/index.ts";
 
@@ -229,9 +230,7 @@ async function startOn(storage: Storage, context: MemberContext): Promise<Runnin
   facts.attachPorts(clients);
   const reaper = createReaper(replica, config, clock);
   followEnsemble(view, { config, sid, election, clients, files, logger });
-  const stop = async ({ handsOver = true } = {}): Promise<void> => {
-    if (handsOver) await processor.leadership.resign();
-    if (handsOver) await processor.departure.stop();
+  const stop = createStop(processor, async () => {
     admin.close();
     reach.stop();
     context.tls.stop();
@@ -249,7 +248,7 @@ async function startOn(storage: Storage, context: MemberContext): Promise<Runnin
     await files?.drain();
     await audit?.close();
     resolve(undefined);
-  };
+  });
   followCredentials(context);
   addPortChecks(context.readiness, replica, election);
   await openPorts(metricsService, replica, election, clients);

@@ -9,7 +9,7 @@ import {
 import { runSeeds } from "./run-seeds.ts";
 
 const EXPIRY_SEEDS = 20;
-const DELETION_SEEDS = 20;
+const DELETION_SEEDS = 60;
 const READ_SEEDS = 50;
 const BLACKOUT_SEEDS = 150;
 
