@@ -6,7 +6,6 @@
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
-import { findFreePorts } from "../test/support/processes/ports.ts";
 import {
   connectTo,
   createNodes,
@@ -20,6 +19,7 @@ import {
 import { parseNumber } from "./numbers.ts";
 import { encodeSetData } from "./raw-frames.ts";
 import type { Side } from "./side.ts";
+import { takeSnapshot } from "./snapshots.ts";
 import { openWorkspace } from "./workspace.ts";
 
 const ROUNDS = 3;
@@ -40,14 +40,6 @@ const shape = {
   directories: 1000,
 };
 const startTarget = shape.nodes === 1e6 && shape.valueBytes === 100 ? 2.5 : undefined;
-const [adminPort = 0] = await findFreePorts(1);
-
-async function takeSnapshot(): Promise<void> {
-  const url = `http://127.0.0.1:${adminPort}/commands/snapshot?streaming=false`;
-  const response = await fetch(url, { headers: { authorization: "ip" } });
-  const text = await response.text();
-  if (!response.ok) throw new Error(`${url} answered ${response.status}: ${text}`);
-}
 
 async function measureStart(side: Side, what: string): Promise<void> {
   const seconds: number[] = [];
@@ -60,15 +52,16 @@ async function measureStart(side: Side, what: string): Promise<void> {
 
 async function measureWrites(side: Side): Promise<void> {
   const connection = await connectTo(portOf(side));
+  const timeSnapshot = () => secondsOf(() => takeSnapshot(side.members[0]!));
   const write = encodeSetData(1, "/d0", Buffer.alloc(100));
   for (let count = 0; count < WARM_UP_WRITES; count++) await connection.request(write);
-  printFigure("snapshot without writes", await secondsOf(takeSnapshot), "s");
+  printFigure("snapshot without writes", await timeSnapshot(), "s");
   const idle: number[][] = [];
   const beside: number[][] = [];
   let seconds = 0;
   for (let round = 0; round < ROUNDS; round++) {
     idle.push(await latenciesDuring(connection, write, sleep(IDLE_MS)));
-    const snapshot = secondsOf(takeSnapshot);
+    const snapshot = timeSnapshot();
     beside.push(await latenciesDuring(connection, write, snapshot));
     seconds += await snapshot;
   }
@@ -87,13 +80,8 @@ function printLatencies(when: string, latencies: readonly number[]): number {
   return quantile(latencies, 0.99);
 }
 
-const config = {
-  "admin.enableServer": true,
-  "admin.serverAddress": "127.0.0.1",
-  "admin.serverPort": adminPort,
-  "snapshot.compression.method": values.method,
-};
-await withServer({ baseFolder: openWorkspace().folder, config }, async (side) => {
+const config = { "snapshot.compression.method": values.method };
+await withServer({ baseFolder: openWorkspace().folder, config, hasAdmin: true }, async (side) => {
   console.log(`${shape.nodes} nodes of ${shape.valueBytes} bytes; ${ROUNDS} rounds`);
   await createNodes(side, shape);
   await measureStart(side, "start after a kill at full load, median");

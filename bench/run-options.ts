@@ -32,6 +32,8 @@ export interface RunOptions {
   readonly against: string | undefined;
   /** Further settings for the side "ours". */
   readonly config: ZooCfg;
+  /** The nodes that are added to the tree, if the rows are measured during snapshots. */
+  readonly snapshotNodes: number | undefined;
   /** False to run the checkouts as they were last built. */
   readonly build: boolean;
   /** File to which the figures are also written, as a section in Markdown. */
@@ -53,6 +55,8 @@ export const RUN_USAGE = `npm run bench -- [rows] [options]
   --side NAME,…          ours, apache, etcd, floor; both: the first two; all: the first three (all; quick both)
   --against DIR          adds another checkout as the side "other"; --side is then ours by default
   --set KEY=VALUE        a line of zoo.cfg for the side "ours" alone; may be repeated
+  --snapshots NODES      adds so many nodes, and lets the leader write one snapshot after another;
+                         --side is then both by default, and the rows have no targets
   --no-build             run the checkouts as they were last built
   --rounds N             measured rounds per side; the median counts (3; quick at most 5)
   --seconds N            length of a round (2; quick 1.5)
@@ -79,6 +83,7 @@ const FLAGS = {
   side: { type: "string" },
   against: { type: "string" },
   set: { type: "string", multiple: true },
+  snapshots: { type: "string" },
   "no-build": { type: "boolean", default: false },
   rounds: { type: "string" },
   seconds: { type: "string" },
@@ -128,6 +133,7 @@ export function parseRunOptions(args: readonly string[]): RunOptions | undefined
   const [against, firstLoad] = [parseCheckout(values.against), values["first-load"]];
   if (values.markdown !== undefined) readPage(values.markdown);
   const [sides, rows] = [parseContenders(values), parseRows(values)];
+  const snapshotNodes = parseSnapshotNodes(values, sides);
   const isComparable =
     sides.includes("ours") && sides.includes("apache") && rows.every((row) => ROWS.includes(row));
   if (values.record && (!isComparable || values.quick || values.set !== undefined)) {
@@ -142,7 +148,8 @@ export function parseRunOptions(args: readonly string[]): RunOptions | undefined
   if (!("jute.maxbuffer" in config)) rows.forEach(checkMultiBytes);
   return {
     sides,
-    rows,
+    rows: snapshotNodes === undefined ? rows : rows.map((row) => ({ ...row, target: undefined })),
+    snapshotNodes,
     quick: values.quick,
     guard: values.quick && isComparable ? new Guard(baselineFile.read(), rows) : undefined,
     record: values.record,
@@ -195,13 +202,28 @@ export function parseChoice<T extends string>(
   return choice;
 }
 
-function parseContenders({ side, against, quick }: Values): ContenderName[] {
-  const usual = quick ? "both" : "all";
+function parseContenders({ side, against, quick, snapshots }: Values): ContenderName[] {
+  const usual = quick || snapshots !== undefined ? "both" : "all";
   const names = (side ?? (against === undefined ? usual : "ours")).split(",");
   const choices = names.map((name) => parseChoice("--side", name, Object.keys(SIDES)));
   const sides = new Set(choices.flatMap((choice) => SIDES[choice]!));
   if (against !== undefined) sides.add("other");
   return [...sides];
+}
+
+function parseSnapshotNodes(values: Values, sides: readonly ContenderName[]): number | undefined {
+  if (values.snapshots === undefined) return undefined;
+  if (sides.includes("etcd") || sides.includes("floor")) {
+    throw new RangeError(
+      "Cannot use --snapshots on etcd or the floor: expected --side ours, apache or both",
+    );
+  }
+  if (values.quick || values.record) {
+    throw new RangeError(
+      "Cannot use --snapshots with --quick or --record: the guard measures without them",
+    );
+  }
+  return parseCount("--snapshots", values.snapshots, 10_000, 1_000_000);
 }
 
 function parseRows(values: Values): readonly Row[] {

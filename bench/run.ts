@@ -155,15 +155,15 @@ async function compare(
   rowsLeft: number,
 ): Promise<RowResult[]> {
   const { serverCount, hasTls } = options.rows[0]!;
+  const { snapshotNodes } = options;
   mkdirSync(folder);
   const tls = hasTls ? writeTlsFiles(folder) : undefined;
   const sides: Contender[] = [];
   try {
     console.log(`\nStarting the servers: ${serverCount} of each side${hasTls ? ", with TLS" : ""}`);
     for (const [index, program] of programs.entries()) {
-      sides.push(
-        await program.start({ serverCount, tls, baseFolder: path.join(folder, `side-${index}`) }),
-      );
+      const baseFolder = path.join(folder, `side-${index}`);
+      sides.push(await program.start({ serverCount, tls, baseFolder, snapshotNodes }));
     }
     const results: RowResult[] = [];
     for (const row of options.rows) {

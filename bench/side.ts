@@ -20,6 +20,8 @@ export interface SideOptions {
   readonly baseFolder: string;
   /** Settings in addition to the usual ones. */
   readonly config?: ZooCfg;
+  /** Turns the admin servers on, without a limit on the rate of snapshots. */
+  readonly hasAdmin?: boolean;
   /** Saves the build, if the package is built already. */
   readonly built?: BuiltPackage;
   /** Node flags for Ensemble server `id`. ZooKeeper servers keep their stock flags. */
@@ -34,6 +36,8 @@ export interface Side {
   readonly servers: readonly ServerProcess[];
   /** "host:port,host:port…" */
   readonly connectString: string;
+  /** Returns the server that leads, or the only one. */
+  findLeader(): Promise<MemberLayout>;
   /** Restarts server `index` after it has ended, and waits until it serves. */
   restart(index: number): Promise<void>;
   /** Asks all servers to stop, and waits until they have ended. */
@@ -51,8 +55,9 @@ export async function startSide(options: SideOptions): Promise<Side> {
     ...(options.nodeFlagsOf?.(id) ?? []),
     ...[built?.entryPoint ?? "", "server", zooCfgPath],
   ];
-  const { serverCount, config } = options;
-  const ensemble = await startStock(program, serverCount, config, { baseFolder, argsOf });
+  const { serverCount, hasAdmin = false } = options;
+  const config = { ...(hasAdmin && { "admin.rateLimiterIntervalInMS": 0 }), ...options.config };
+  const ensemble = await startStock(program, serverCount, config, { baseFolder, argsOf, hasAdmin });
   return {
     name: options.name,
     members: ensemble.members,
@@ -60,6 +65,7 @@ export async function startSide(options: SideOptions): Promise<Side> {
       return ensemble.ids.map((id) => ensemble.process(id));
     },
     connectString: ensemble.connectString(),
+    findLeader: async () => ensemble.member(await ensemble.whenLed()),
     restart: (index) => ensemble.start(program, index + 1),
     stop: () => ensemble.stop(),
   };

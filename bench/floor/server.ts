@@ -7,6 +7,7 @@
 import { once } from "node:events";
 import { connect, createServer } from "node:net";
 import { Turns } from "../../src/server/replica/turns.ts";
+import { systemTimers } from "../../src/system/timers.ts";
 import { eventually } from "../../test/support/eventually.ts";
 import { Clients } from "./clients.ts";
 import { Quorum } from "./quorum.ts";
@@ -14,10 +15,11 @@ import { Quorum } from "./quorum.ts";
 const [id = 0, serverCount = 1, clientPort = 0, leaderPort = 0] = process.argv.slice(2).map(Number);
 const [host, noDelay] = ["127.0.0.1", true];
 
-const turns = new Turns(
-  { monotonicMs: () => performance.now(), wallMs: () => Date.now() },
-  { begin: () => undefined, work: () => quorum.takeTurn(), flush: () => clients.flush() },
-);
+const turns = new Turns(systemTimers, {
+  begin: () => undefined,
+  work: () => quorum.takeTurn(),
+  flush: () => clients.flush(),
+});
 const schedule = (): void => turns.schedule();
 
 const clients: Clients = new Clients(() => quorum.writes);

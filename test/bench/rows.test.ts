@@ -176,9 +176,20 @@ describe("options", () => {
     ["--set snapcount=5", "did you mean 'snapCount'?"],
     ["--set snapCount=5 --side floor", "it applies to the side ours"],
     ["--only multis --value-bytes 200000", "each has at most 100000"],
+    ["--snapshots 10000 --side all", "expected --side ours, apache or both"],
+    ["--snapshots 10000 --record", "the guard measures without them"],
+    ["--snapshots 10000 --quick", "the guard measures without them"],
     ["--markdown .", "is not a file to write"],
   ])("%s is refused with its reason", (line, reason) => {
     expect(() => parse(line)).toThrow(reason);
+  });
+
+  test("--snapshots compares with ZooKeeper alone, and drops the targets", () => {
+    expect(parse("--snapshots 10000 --rows writes-3")).toMatchObject({
+      snapshotNodes: 10_000,
+      sides: ["ours", "apache"],
+      rows: [{ name: "writes-3", target: undefined }],
+    });
   });
 
   test("--set takes a setting of a server", () => {

@@ -1,4 +1,5 @@
 /** Settings and options of the fixture that many tests share. */
+import { enableAdminServers } from "../clients/admin-client.ts";
 import type { ZooCfg } from "./member-layout.ts";
 import type { Program } from "./programs.ts";
 import { TestEnsemble, type EnsembleOptions } from "./test-ensemble.ts";
@@ -27,9 +28,12 @@ export async function startStock(
   program: Program,
   count: number,
   config: ZooCfg = {},
-  options: EnsembleOptions = {},
+  { hasAdmin = false, ...options }: EnsembleOptions & { readonly hasAdmin?: boolean } = {},
 ): Promise<TestEnsemble> {
   const stock = { defaults: {}, timeoutMs: 60_000, ...options };
   const ensemble = await TestEnsemble.layOut(count, config, stock);
-  return ensemble.setUp(() => ensemble.start(program));
+  return ensemble.setUp(async () => {
+    if (hasAdmin) await enableAdminServers(ensemble);
+    await ensemble.start(program);
+  });
 }
