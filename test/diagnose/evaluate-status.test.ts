@@ -253,6 +253,20 @@ test("a server that has left its voters does not know their later writes", () =>
   expect(evaluate([], alone).unknown).toEqual([expect.stringContaining("former voters after 0x5")]);
 });
 
+test.each(["recovery", "alone", "restore"])(
+  "an empty member is not told to wait for voters that its leader has left (%s)",
+  (cause) => {
+    const alone = three.map((line, at) => (at === 0 ? line : line.replace(";", ":observer;")));
+    const empty = (id: number, own: string[]) =>
+      answers(id, null, ["Cause: incomplete-disk: Empty", ...own.map((line) => `Member: ${line}`)]);
+    const leader = leads(1, [], branchOf("b", cause, { isAlone: true }));
+    const status = evaluate(alone, leader, empty(2, three), empty(3, alone));
+    expect(status.problems).toEqual([null, "otherEnsemble", "incompleteDisk"]);
+    expect(status.members[1]?.detail).toContain("other voters than those of the leader");
+    expect(status.next[0]).toMatch(/server 2 .* correct its server.N lines/u);
+  },
+);
+
 test("ZooKeeper's servers are evaluated by their metrics", () => {
   const withMetrics = (text: string) => {
     const monitor = { ok: true, value: parseMntr(text) } as const;

@@ -3,6 +3,7 @@ import { numberOf, type ServerReport } from "../../admin/index.ts";
 import { describeHistory, isOnOtherBranch } from "./branches.ts";
 import {
   isAlone,
+  isIncomplete,
   lacksOthers,
   leaderOf,
   reportOf,
@@ -92,7 +93,9 @@ function evaluateReport(probe: Probe, report: ServerReport, observation: Observa
   if (config !== null && id !== null && !isListed) return out("notMember");
   const isOdd = cause?.problem !== "wrongEnsemble" && isOnOtherBranch(probe, observation);
   if (isOdd || cause?.problem === "otherBranch") return out("otherBranch", describeHistory(probe));
-  if (hasFormerVoters(report, reportOf(leader))) return out("otherEnsemble");
+  if (hasFormerVoters(probe, reportOf(leader))) {
+    return out("otherEnsemble", "Its server.N lines name other voters than those of the leader");
+  }
   if (report.mode === "read-only") return out("readOnly");
   if (cause?.problem === "portTaken" && id !== null && report.id !== id) {
     return out("wrongId", `It has the id ${report.id ?? "none"}. ${cause.message}`);
@@ -131,14 +134,15 @@ function isForeign(probe: Probe, { probes, config }: Observation): boolean {
   return own.ensembleId !== null && main.ensembleId !== null && own.ensembleId !== main.ensembleId;
 }
 
-/** Whether a member waits for a quorum of the voters that a recovery has replaced by its leader. */
-function hasFormerVoters(
-  { mode, config }: ServerReport,
-  leader: ServerReport | undefined,
-): boolean {
+/**
+ * Whether a member waits for a quorum of the voters that its leader has left behind. Without a
+ * recovery, the leader may be the one that is wrong, so a member with a whole disk does not count.
+ */
+function hasFormerVoters(probe: Probe, leader: ServerReport | undefined): boolean {
+  const { mode, config } = reportOf(probe) ?? {};
   const branch = leader?.standing?.branch;
-  if (mode !== null || branch?.isAlone !== true || branch.origin?.cause !== "recovery")
-    return false;
+  if (mode !== null || branch?.isAlone !== true || branch.origin === undefined) return false;
+  if (branch.origin.cause !== "recovery" && !isIncomplete(probe)) return false;
   const voters = [...(config?.servers.values() ?? [])].filter(({ role }) => role === "participant");
   return voters.some(({ sid }) => Number(sid) !== leader?.id);
 }
