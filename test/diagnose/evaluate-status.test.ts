@@ -267,6 +267,19 @@ test.each(["recovery", "alone", "restore"])(
   },
 );
 
+test("too few whole disks are found, although no member has heard of them", () => {
+  const members = three.map((line) => `Member: ${line}`);
+  const whole = answers(1, null, ["Cause: looking-for-leader: It looks", ...members]);
+  const empty = (id: number) => answers(id, null, ["Cause: incomplete-disk: Empty", ...members]);
+  expect(evaluate(three, whole, empty(2), empty(3)).next[0]).toBe(
+    "bring the lost disks back, or run 'ensemble recover zoo.cfg' on server 1 (zk1:2181)",
+  );
+  // A server that is stopped may have all data.
+  const { next } = evaluate(three, whole, empty(2), fails(3, "connectionRefused"));
+  expect(next[0]).toMatch(/^start server 3/u);
+  expect(next.join()).not.toContain("recover");
+});
+
 test("ZooKeeper's servers are evaluated by their metrics", () => {
   const withMetrics = (text: string) => {
     const monitor = { ok: true, value: parseMntr(text) } as const;

@@ -13,6 +13,7 @@ import {
 import { findLinkFault } from "./link-faults.ts";
 import { concernsOf } from "./member-alerts.ts";
 import { isRefusal, problemOfCause, problemOfFault, rankOf, type Problem } from "./problems.ts";
+import { failuresToStop } from "./quorum-margin.ts";
 
 export interface Verdict {
   readonly problem: Problem | null;
@@ -71,9 +72,7 @@ export function isVoter(probe: Probe, { config }: Pick<Observation, "config">): 
   const { id, isForeign } = probe.member;
   if (config === null) return reportOf(probe)?.mode !== "observer";
   if (id === null || isForeign === true) return false;
-  return [...config.servers.values()].some(
-    ({ sid, role }) => Number(sid) === id && role === "participant",
-  );
+  return votersOf(config).includes(id);
 }
 
 function evaluateReport(probe: Probe, report: ServerReport, observation: Observation): Verdict {
@@ -99,6 +98,12 @@ function evaluateReport(probe: Probe, report: ServerReport, observation: Observa
   if (report.mode === "read-only") return out("readOnly");
   if (cause?.problem === "portTaken" && id !== null && report.id !== id) {
     return out("wrongId", `It has the id ${report.id ?? "none"}. ${cause.message}`);
+  }
+  if (cause?.problem === "lookingForLeader" && lacksWholeDisks(report, probes)) {
+    return out(
+      "tooFewWholeDisks",
+      "No quorum can form without the disks that are empty or have lost data",
+    );
   }
   if (cause !== undefined) {
     const isOnlyPort = cause.problem === "portTaken" || cause.problem === "cannotListen";
@@ -143,8 +148,21 @@ function hasFormerVoters(probe: Probe, leader: ServerReport | undefined): boolea
   const branch = leader?.standing?.branch;
   if (mode !== null || branch?.isAlone !== true || branch.origin === undefined) return false;
   if (branch.origin.cause !== "recovery" && !isIncomplete(probe)) return false;
-  const voters = [...(config?.servers.values() ?? [])].filter(({ role }) => role === "participant");
-  return voters.some(({ sid }) => Number(sid) !== leader?.id);
+  return votersOf(config).some((id) => id !== leader?.id);
+}
+
+/** A member tells this itself only if it hears the others. It ignores another ensemble's disk. */
+function lacksWholeDisks({ config }: ServerReport, probes: readonly Probe[]): boolean {
+  if (config === null || leaderOf(probes) !== undefined) return false;
+  const lost = probes.filter((probe) => isIncomplete(probe) && probe.member.isForeign !== true);
+  const isUp = (id: number): boolean => lost.every(({ member }) => member.id !== id);
+  const votes = votersOf(config).map((id) => ({ id, isUp: isUp(id) }));
+  return failuresToStop(votes, config) === 0;
+}
+
+function votersOf(config: Observation["config"] | undefined): number[] {
+  const servers = [...(config?.servers.values() ?? [])];
+  return servers.filter(({ role }) => role === "participant").map(({ sid }) => Number(sid));
 }
 
 /** Whether a follower takes this disk for a foreign one. Its leader may have no identity. */
