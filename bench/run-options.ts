@@ -55,8 +55,8 @@ export const RUN_USAGE = `npm run bench -- [rows] [options]
   --side NAME,…          ours, apache, etcd, floor; both: the first two; all: the first three (all; quick both)
   --against DIR          adds another checkout as the side "other"; --side is then ours by default
   --set KEY=VALUE        a line of zoo.cfg for the side "ours" alone; may be repeated
-  --snapshots NODES      adds so many nodes, and lets the leader write one snapshot after another;
-                         --side is then both by default, and the rows have no targets
+  --snapshots NODES      adds 10000 to 1000000 nodes, and lets the leader write one snapshot after another;
+                         not for etcd, the floor, --quick or --record (--side is both by default)
   --no-build             run the checkouts as they were last built
   --rounds N             measured rounds per side; the median counts (3; quick at most 5)
   --seconds N            length of a round (2; quick 1.5)
@@ -148,7 +148,10 @@ export function parseRunOptions(args: readonly string[]): RunOptions | undefined
   if (!("jute.maxbuffer" in config)) rows.forEach(checkMultiBytes);
   return {
     sides,
-    rows: snapshotNodes === undefined ? rows : rows.map((row) => ({ ...row, target: undefined })),
+    rows:
+      snapshotNodes === undefined
+        ? rows
+        : rows.map((row) => ({ ...row, name: `${row.name}+snapshots`, target: undefined })),
     snapshotNodes,
     quick: values.quick,
     guard: values.quick && isComparable ? new Guard(baselineFile.read(), rows) : undefined,

@@ -184,11 +184,11 @@ describe("options", () => {
     expect(() => parse(line)).toThrow(reason);
   });
 
-  test("--snapshots compares with ZooKeeper alone, and drops the targets", () => {
+  test("--snapshots compares with ZooKeeper alone, and marks the rows", () => {
     expect(parse("--snapshots 10000 --rows writes-3")).toMatchObject({
       snapshotNodes: 10_000,
       sides: ["ours", "apache"],
-      rows: [{ name: "writes-3", target: undefined }],
+      rows: [{ name: "writes-3+snapshots", target: undefined }],
     });
   });
 
