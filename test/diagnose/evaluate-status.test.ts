@@ -1,5 +1,5 @@
 /** The conclusions of `status`, from answers as servers give them. */
-import { expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import { failure, type FailureCode, type Member } from "../../src/admin/member.ts";
 import { parseMembership, parseMntr, parseSrvr } from "../../src/admin/parse-words.ts";
 import { formatStatus } from "../../src/cli/status/format-status.ts";
@@ -253,19 +253,44 @@ test("a server that has left its voters does not know their later writes", () =>
   expect(evaluate([], alone).unknown).toEqual([expect.stringContaining("former voters after 0x5")]);
 });
 
-test.each(["recovery", "alone", "restore"])(
-  "an empty member is not told to wait for voters that its leader has left (%s)",
-  (cause) => {
-    const alone = three.map((line, at) => (at === 0 ? line : line.replace(";", ":observer;")));
-    const empty = (id: number, own: string[]) =>
-      answers(id, null, ["Cause: incomplete-disk: Empty", ...own.map((line) => `Member: ${line}`)]);
-    const leader = leads(1, [], branchOf("b", cause, { isAlone: true }));
-    const status = evaluate(alone, leader, empty(2, three), empty(3, alone));
-    expect(status.problems).toEqual([null, "otherEnsemble", "incompleteDisk"]);
-    expect(status.members[1]?.detail).toContain("other voters than those of the leader");
-    expect(status.next[0]).toMatch(/server 2 .* correct its server.N lines/u);
-  },
-);
+describe("beside a leader that has left its voters", () => {
+  const alone = three.map((line, at) => (at === 0 ? line : line.replace(";", ":observer;")));
+  const told = (own: string[]) => own.map((line) => `Member: ${line}`);
+  const empty = (id: number, own: string[]) =>
+    answers(id, null, ["Cause: incomplete-disk: Empty", ...told(own)]);
+  const leader = (cause: string) =>
+    leads(1, [], branchOf("b", cause, { isAlone: true }), ...told(alone));
+
+  test.each(["recovery", "alone", "restore"])(
+    "an empty member is not told to wait (%s)",
+    (cause) => {
+      const probes = [leader(cause), empty(2, three), empty(3, alone)];
+      const status = evaluate(alone, ...probes);
+      expect(status).toMatchObject({
+        state: "degraded",
+        problems: [null, "formerVoters", "incompleteDisk"],
+      });
+      expect(status.next[0]).toMatch(/server 2 .* server.N lines and standaloneEnabled=false/u);
+      // It makes no difference which server has told the members.
+      expect(evaluate(three, ...probes)).toEqual(status);
+    },
+  );
+
+  test("the choice of a history comes before the lines of an empty member", () => {
+    const other = answers(3, null, [branchOf("a"), ...told(three)]);
+    const { next } = evaluate(alone, leader("alone"), empty(2, three), other);
+    expect(next[0]).toMatch(/^to keep what is served.* standaloneEnabled=false/u);
+  });
+
+  test("observers that serve are to get their votes back", () => {
+    const observers = [2, 3].map((id) => answers(id, "observer", []));
+    expect(evaluate(alone, leader("recovery"), ...observers)).toMatchObject({
+      state: "well",
+      next: [expect.stringContaining("their votes back")],
+    });
+    expect(evaluate(alone, leader("restore"), ...observers).next).toEqual([]);
+  });
+});
 
 test("too few whole disks are found, although no member has heard of them", () => {
   const members = three.map((line) => `Member: ${line}`);

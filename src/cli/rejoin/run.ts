@@ -15,6 +15,7 @@ export async function runRejoin(file: string, isAccepted: boolean, output: Outpu
 function formatRejoin({ server, dataDir, history, origin, isAccepted }: RejoinReport): string[] {
   const next = [
     `Give server ${server} the leader's server.N lines, if they differ, as after a recovery.`,
+    "If they name a single voter, also set standaloneEnabled=false.",
     "Then start it, and check it with 'ensemble status'.",
   ];
   return [

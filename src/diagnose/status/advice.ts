@@ -5,7 +5,7 @@ import { formatHex } from "../../wire/index.ts";
 import { adviseOnBranches } from "./branches.ts";
 import { isListWhole, isStandalone } from "./conclude.ts";
 import { adviseOnRoom } from "./data-room.ts";
-import { isIncomplete, reportOf, type Observation } from "./gather-status.ts";
+import { isIncomplete, leaderOf, reportOf, type Observation } from "./gather-status.ts";
 import { stepForAlert } from "./member-alerts.ts";
 import {
   followsFromLinks,
@@ -41,6 +41,7 @@ export function adviseOn(known: Known, observation: Observation, doctor: string)
     ...adviseOnLostDisks(members, observation),
     ...adviseOnBranches(new Map(odd), observation),
     ...adviseOnAlerts(known),
+    ...(state === "well" ? adviseOnLoneVoter(observation) : []),
     ...(state === "well" ? adviseOnBalance(members, observation, doctor) : []),
   ];
   if (areOthersUnknown)
@@ -69,6 +70,17 @@ export function adviseOnAlerts({ members, alerts, dataRoom }: Known): string[] {
   });
   const room = adviseOnRoom(dataRoom);
   return dataRoom?.state === "full" ? [...room, ...steps] : [...steps, ...room];
+}
+
+/** The last step of a recovery is easily forgotten, because all servers serve without it. */
+function adviseOnLoneVoter({ probes }: Observation): string[] {
+  const { isAlone, origin } = reportOf(leaderOf(probes))?.standing?.branch ?? {};
+  const hadOthers = origin?.cause === "recovery" || origin?.cause === "alone";
+  if (isAlone !== true || !hadOthers || probes.length === 1) return [];
+  return [
+    "if the observers were voters, give them their votes back: " +
+      "see step 5 of 'ensemble docs operate/recovery#a-majority-of-the-disks-is-lost'",
+  ];
 }
 
 function adviseOnBalance(
@@ -101,9 +113,11 @@ function adviseOnMembers({ members }: Known, areOthersUnknown: boolean): string[
   const causes = troubled.filter(({ problem }) =>
     hasLinkFault ? !followsFromLinks(problem) : hasLeader || !effects.has(problem),
   );
-  const shown = (causes.length > 0 || areOthersUnknown ? causes : troubled).filter(
-    ({ problem }) => !needsChoice(problem) && problem !== "tooFewWholeDisks",
-  );
+  // The choice of a history decides whose lines are right.
+  const isUndecided = troubled.some(({ problem }) => needsChoice(problem));
+  const shown = (causes.length > 0 || areOthersUnknown ? causes : troubled)
+    .filter(({ problem }) => !needsChoice(problem) && problem !== "tooFewWholeDisks")
+    .filter(({ problem }) => !isUndecided || problem !== "formerVoters");
   return Array.from(
     Map.groupBy(shown, ({ problem }) => problem),
     ([problem, same]) => stepFor(problem, namesOf(same)),

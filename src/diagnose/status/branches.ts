@@ -8,6 +8,7 @@ import {
   type Standing,
 } from "../../wire/index.ts";
 import { isIncomplete, leaderOf, reportOf, type Observation, type Probe } from "./gather-status.ts";
+import { LEADERS_LINES } from "./problems.ts";
 
 const REJOIN = "ensemble rejoin zoo.cfg --accept-data-loss";
 const RECOVER = "ensemble recover zoo.cfg --accept-data-loss";
@@ -63,7 +64,7 @@ export function adviseOnBranches(
   return sides.flatMap((side) => {
     const who = side.who.join(" and ");
     const hasOtherLines = served?.branch?.isAlone === true || isRecoveredAlone(side.standing);
-    const lines = hasOtherLines ? "give it the leader's server.N lines, " : "";
+    const lines = hasOtherLines ? `give it ${LEADERS_LINES}, ` : "";
     const keepServed =
       `to keep what is served, ${name}, and give up ${lossOf(side.standing, served, who)}: ` +
       `stop ${who}, run '${REJOIN}' there, ${lines}and start it`;

@@ -92,9 +92,7 @@ function evaluateReport(probe: Probe, report: ServerReport, observation: Observa
   if (config !== null && id !== null && !isListed) return out("notMember");
   const isOdd = cause?.problem !== "wrongEnsemble" && isOnOtherBranch(probe, observation);
   if (isOdd || cause?.problem === "otherBranch") return out("otherBranch", describeHistory(probe));
-  if (hasFormerVoters(probe, reportOf(leader))) {
-    return out("otherEnsemble", "Its server.N lines name other voters than those of the leader");
-  }
+  if (hasFormerVoters(probe, reportOf(leader))) return out("formerVoters");
   if (report.mode === "read-only") return out("readOnly");
   if (cause?.problem === "portTaken" && id !== null && report.id !== id) {
     return out("wrongId", `It has the id ${report.id ?? "none"}. ${cause.message}`);

@@ -3,7 +3,14 @@ import { p99Of, totalsOf } from "../../admin/index.ts";
 import { adviseOn, listUnknown } from "./advice.ts";
 import { conclude } from "./conclude.ts";
 import { isVoter, evaluateMember } from "./evaluate-member.ts";
-import { leaderOf, positionOf, reportOf, type Probe, type Observation } from "./gather-status.ts";
+import {
+  isAlone,
+  leaderOf,
+  positionOf,
+  reportOf,
+  type Probe,
+  type Observation,
+} from "./gather-status.ts";
 import { listAlerts } from "./member-alerts.ts";
 import { failuresToStop } from "./quorum-margin.ts";
 import type { MemberAlert, MemberStatus, Status } from "./status-result.ts";
@@ -13,10 +20,11 @@ import type { MemberAlert, MemberStatus, Status } from "./status-result.ts";
  * @param ofArchivers - the alerts of archivers that were asked.
  */
 export function evaluateStatus(
-  observation: Observation,
+  seen: Observation,
   doctor: string,
   ofArchivers: readonly MemberAlert[] = [],
 ): Status {
+  const observation = { ...seen, config: configInForce(seen) };
   const { probes, config } = observation;
   const members = probes.map((probe) => describeMember(probe, observation));
   // A guessed id is not shown, but stands for its vote.
@@ -51,6 +59,12 @@ export function evaluateStatus(
     unknown: listUnknown(observation, members),
     next: adviseOn({ ...figures, state }, observation, doctor),
   };
+}
+
+/** An only voter takes writes, whatever the lines of the server that was asked first say. */
+function configInForce({ probes, config }: Observation): Observation["config"] {
+  const leader = leaderOf(probes);
+  return leader !== undefined && isAlone(leader) ? (reportOf(leader)?.config ?? config) : config;
 }
 
 function describeMember(probe: Probe, observation: Observation): MemberStatus {

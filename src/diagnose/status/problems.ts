@@ -4,6 +4,9 @@ import { describeFix, type AlertName } from "../../health/index.ts";
 /** The words for a problem. `who` is the member, such as "server 2 (zk2:2181)". */
 type Wording = readonly [state: string, step: (who: string) => string];
 
+/** A server refuses to start as the observer of a single voter without that setting. */
+export const LEADERS_LINES = "the leader's server.N lines and standaloneEnabled=false";
+
 const readLog = (who: string): string => `wait for ${who}; if this lasts, read its log`;
 
 const chooseHistory = (who: string): string =>
@@ -26,6 +29,10 @@ const wordings = {
   otherBranch: ["other branch", chooseHistory],
   lostWrites: ["has more writes", chooseHistory],
   laterHistory: ["later history", chooseHistory],
+  formerVoters: [
+    "former voters",
+    (who) => `end the wait of ${who} for former voters: set ${LEADERS_LINES} there, and restart`,
+  ],
   tooFewWholeDisks: [
     "too few disks",
     (who) => `bring the lost disks back, or run 'ensemble recover zoo.cfg' on ${who}`,

@@ -46,6 +46,7 @@ const steps: readonly (readonly [name: string, words: RegExp, action?: Action])[
     /^take .* out of the clients' connection strings, or correct its server.N lines/u,
     correctLines,
   ],
+  ["correct lines", /^end the wait of .* for former voters: set the leader's/u, correctLines],
   [
     "empty folder",
     /^give .* its own data folder back; or, to give up what only this folder has, move it away/u,
