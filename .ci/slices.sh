@@ -90,7 +90,7 @@ slice fresh-contention ENSEMBLE_SEED=SEED "${vitest[@]}" test/compat/contention.
 
 # Kubernetes
 slice kubernetes-api ENSEMBLE_CLUSTER=api CLUSTER_HOME="$ENSEMBLE_CACHE/cluster-api" \
-  "${vitest[@]}" test/cluster/{charts*,children,crd,operator-api}.test.ts
+  "${vitest[@]}" test/cluster/{charts*,children,crd,kept-volumes,operator-api}.test.ts
 for minor in 1.30 1.34 1.37; do
   slice "kubernetes-$minor" CLUSTER_KUBERNETES=$minor CLUSTER_HOME="$ENSEMBLE_CACHE/cluster-$minor" \
     npm run test:cluster-api

@@ -67,6 +67,8 @@ const MISTAKES: readonly Row[] = [
   [305, "a server that still ran alone gave way to a restore of its history"],
   [375, "false alarm: the administrator did not follow the advice of a restore"],
   [399, "status advised only an undo, for which the other voters had no files"],
+  [230, "status advised an empty member to wait for voters that its leader had left"],
+  [265_845_956, "status advised to wait, although too few disks were whole"],
 ];
 
 const CORE: readonly Row[] = [
@@ -99,6 +101,11 @@ const OPERATOR: readonly (readonly [...Row, reaches?: Reaches])[] = [
   [131_743_479, "a member on a deleted volume got a vote", { action: "recordAdopted" }],
   [194_139_571, "a fenced member stayed out when a disk was lost"],
   [117, "stands in for the seed above, which fences nobody now", { text: '"reason":"Fenced"' }],
+  [
+    265_846_888,
+    "a member went back past a deleted volume that had voted",
+    { action: "outdateVolumes" },
+  ],
   [432_305_901, "false alarm: a member went back to a foreign volume"],
   ...[432_305_950, 432_306_010, 432_306_274, 432_306_576, 432_307_597].map(
     (seed) => [seed, "false alarm: a former pod's own fence was passed on"] as const,

@@ -68,6 +68,7 @@ export async function carryOut(
     case "requestMove":
     case "keepVolumes":
     case "recallVolumes":
+    case "outdateVolumes":
     case "releaseVolumes":
     case "markClaim":
     case "growClaim":

@@ -168,6 +168,8 @@ export type EnsembleAction =
    * leave them to their own reclaim policy again.
    */
   | { readonly kind: "keepVolumes" | "recallVolumes" | "releaseVolumes"; readonly sid: number }
+  /** Record on a member's former volumes that they may lack writes. They stay kept. */
+  | { readonly kind: "outdateVolumes"; readonly sid: number }
   /** Record on a claim which ensemble's data its volume has, for anyone who finds the claim. */
   | {
       readonly kind: "markClaim";

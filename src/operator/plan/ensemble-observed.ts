@@ -306,6 +306,8 @@ export interface FormerVolumes {
   readonly isNodeReady: boolean;
   /** True if the member's next claims get them. */
   readonly isRecalled: boolean;
+  /** True if the member may have acknowledged writes on later volumes. */
+  readonly isOutdated: boolean;
 }
 
 /** A pod that finds out whether a node can run a member. */

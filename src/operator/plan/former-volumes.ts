@@ -34,10 +34,27 @@ export function planRelease(view: EnsembleView, member: ObservedMember): Ensembl
   return { action: { kind: "releaseVolumes", sid }, reason, progress: "Healing" };
 }
 
+/**
+ * Closes the way back if the new volumes may count for a quorum, but the former ones stay kept.
+ * Otherwise, after the loss of the new claim, the next empty one would pass for the first.
+ */
+export function planOutdating(view: EnsembleView, member: ObservedMember): EnsembleStep | null {
+  const { sid, former, pod, report, claims } = member;
+  if (former === undefined || former.isOutdated || pod?.unplacedForMs !== undefined) return null;
+  const isDeleted = claims.some(({ isKept, state }) => isKept !== true && state === "terminating");
+  // A server that still loads its disk reports no problem, and no data.
+  const isWhole = report?.diskProblem === null && report.zxid > 0n;
+  // Until its pod ends, a deleted claim can get all data unseen. A recall has fenced that pod.
+  const isDue = isDeleted ? isWhole || !former.isRecalled : isWhole && !isCaughtUp(view, member);
+  if (!isDue) return null;
+  const reason = `${nameMembers(view, [sid])} may have writes that its former volume lacks`;
+  return { action: { kind: "outdateVolumes", sid }, reason, progress: "Healing" };
+}
+
 /** Takes a member back to its former volumes, if the new ones cannot get the data. */
 export function planRecall(view: EnsembleView, member: ObservedMember): EnsembleStep | null {
   const { former, pod, sid } = member;
-  if (former === undefined || pod === null) return null;
+  if (former === undefined || former.isOutdated || pod === null) return null;
   const { progressDeadlineMs = Infinity } = view.wanted;
   const isStuck = view.leader === null || (pod.unplacedForMs ?? -1) >= progressDeadlineMs;
   const action = former.isRecalled || (isStuck && former.isNodeReady) ? recall(member) : null;

@@ -26,7 +26,13 @@ import {
   type EnsembleView,
 } from "./ensemble-view.ts";
 import { canFence, isFencedByAny, isFencedByOthers, planFence } from "./fence.ts";
-import { hasKeptVolumes, planKeeping, planRecall, planRelease } from "./former-volumes.ts";
+import {
+  hasKeptVolumes,
+  planKeeping,
+  planOutdating,
+  planRecall,
+  planRelease,
+} from "./former-volumes.ts";
 import { planHandOver } from "./hand-over.ts";
 import { endingMembers } from "./roll.ts";
 import { hasRoom, probingFor, type Probing } from "./room.ts";
@@ -43,7 +49,11 @@ export type Blocker = "notAsked" | "tooEarly" | "noMajority" | "noFence" | "noRo
 /** Returns the next step for members that must leave their nodes; null if there is none now. */
 export function planRelocation(view: EnsembleView): EnsembleStep | null {
   for (const member of view.observed.members) {
-    const step = planRecall(view, member) ?? planReturn(view, member) ?? planLeaving(view, member);
+    const step =
+      planRecall(view, member) ??
+      planOutdating(view, member) ??
+      planReturn(view, member) ??
+      planLeaving(view, member);
     if (step !== null) return step;
   }
   return null;

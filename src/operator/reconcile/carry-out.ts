@@ -17,6 +17,7 @@ import type { Component, Sizes } from "../plan/ensemble-observed.ts";
 import { memberOf } from "../plan/ensemble-view.ts";
 import type { GrowthRefusals } from "./children/growth-refusals.ts";
 import {
+  outdateVolume,
   recallVolume,
   releaseVolume,
   volumeNameOf,
@@ -85,6 +86,7 @@ export async function carryOut(
     case "requestMove":
     case "keepVolumes":
     case "recallVolumes":
+    case "outdateVolumes":
     case "releaseVolumes":
       return changeVolumes(observation, action, options);
     case "deleteClaim": {
@@ -191,6 +193,8 @@ async function changeVolumes(
     claims.some((claim) => volumeNameOf(claim) === object.metadata.name);
   for (const volume of kept.filter((one) => one.sid === sid)) {
     if (kind === "recallVolumes" && !isInUse(volume)) await recallVolume(client, volume);
+    if (kind === "outdateVolumes" && !isInUse(volume))
+      await outdateVolume(client, ensemble, volume);
     if (kind === "releaseVolumes") await releaseVolume(client, volume);
   }
 }

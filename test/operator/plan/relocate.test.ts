@@ -72,7 +72,7 @@ test("a member goes back to its volume only if the new one is known to have no d
     const load = { clients: 0, uptimeMs: 0, shedAgoMs: null };
     return (member) => ({
       ...member,
-      former: { isNodeReady: true, isRecalled: false },
+      former: { isNodeReady: true, isRecalled: false, isOutdated: false },
       report: member.report && { ...member.report, role: "none", isSynced: false, load, ...own },
       ...change,
     });
@@ -83,8 +83,19 @@ test("a member goes back to its volume only if the new one is known to have no d
   expect(kindFor(moved({}, { diskProblem: "incomplete", fenced: ["pod-3"] }))).toBe(
     "recallVolumes",
   );
-  expect(kindFor(moved({}, {}))).toBe("wait");
   expect(kindFor(moved({ report: null }, {}))).toBe("wait");
+  expect(kindFor(moved({}, { zxid: 0n }))).toBe("wait");
+
+  // A volume that may have voted closes the way back, also for the empty volume after it.
+  expect(kindFor(moved({}, {}))).toBe("outdateVolumes");
+  const deleted: Change = (member) => {
+    const claims = member.claims.map((claim) => ({ ...claim, state: "terminating" as const }));
+    return moved({ claims, report: null }, {})(member);
+  };
+  expect(kindFor(deleted)).toBe("outdateVolumes");
+  const former = { isNodeReady: true, isRecalled: false, isOutdated: true };
+  expect(kindFor(moved({ former }, {}))).toBe("wait");
+  expect(kindFor(moved({ former }, { diskProblem: "incomplete" }))).toBe("wait");
 });
 
 test("a leader whose kubelet is gone hands over at once, if members are to be replaced", () => {

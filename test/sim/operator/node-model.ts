@@ -61,6 +61,7 @@ interface Kept {
   readonly disk: Disk;
   readonly node: Node | undefined;
   isRecalled: boolean;
+  readonly isOutdated?: boolean;
 }
 
 type Probing = Extract<Action, { kind: "placeProbe" }>;
@@ -140,7 +141,7 @@ export class NodeModel {
     const kept = this.kept.get(sid);
     if (kept === undefined || this.isKept(sid)) return undefined;
     const isNodeReady = kept.node !== undefined && !this.#isLost(kept.node);
-    return { isNodeReady, isRecalled: kept.isRecalled };
+    return { isNodeReady, isRecalled: kept.isRecalled, isOutdated: kept.isOutdated === true };
   }
 
   /** Returns the age of a pod without a node, unless an earlier one has had its new volume. */

@@ -136,6 +136,7 @@ export class OperatorModel {
       case "requestMove":
       case "keepVolumes":
       case "recallVolumes":
+      case "outdateVolumes":
       case "releaseVolumes":
         this.#relocate(action);
         return;
@@ -200,6 +201,9 @@ export class OperatorModel {
     }
     if (kind === "keepVolumes") nodes.keep(sid);
     if (kind === "recallVolumes" && kept !== undefined) kept.isRecalled = !nodes.isKept(sid);
+    if (kind === "outdateVolumes" && kept !== undefined && !nodes.isKept(sid)) {
+      nodes.kept.set(sid, { ...kept, isRecalled: false, isOutdated: true });
+    }
     if (kind === "releaseVolumes") nodes.kept.delete(sid);
   }
 
@@ -281,6 +285,7 @@ const ADMITTED: ReadonlySet<Action["kind"]> = new Set([
   "requestMove",
   "keepVolumes",
   "recallVolumes",
+  "outdateVolumes",
   "releaseVolumes",
   "markClaim",
   "growClaim",

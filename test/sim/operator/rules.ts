@@ -137,6 +137,7 @@ export class Rules {
       case "requestMove":
       case "keepVolumes":
       case "recallVolumes":
+      case "outdateVolumes":
       case "recordAdopted":
       case "recordStaging":
       case "recordRunning":

@@ -20,6 +20,8 @@ interface Note {
   readonly node: string;
   readonly claimUid: string;
   readonly policy: string;
+  /** True if its member must not go back to it. */
+  readonly isOutdated?: boolean;
 }
 
 export interface KeptVolume extends Note {
@@ -68,11 +70,7 @@ export class KeptVolumes {
     const volume = await client.get(VOLUME, { name: volumeNameOf(claim) });
     const policy = specOf(volume).persistentVolumeReclaimPolicy;
     const note: Note = { ...place, claimUid: claim.metadata.uid, policy };
-    const marks = {
-      labels: { [KEPT_FOR]: labelOf(ensemble) },
-      annotations: { [KEPT]: JSON.stringify(note) },
-    };
-    await setPolicy(client, volume, "Retain", marks);
+    await setPolicy(client, volume, "Retain", marksOf(ensemble, note));
   }
 }
 
@@ -86,16 +84,35 @@ export async function recallVolume(client: KubeClient, { object }: KeptVolume): 
   ]);
 }
 
+export async function outdateVolume(
+  client: KubeClient,
+  ensemble: Ensemble,
+  volume: KeptVolume,
+): Promise<void> {
+  const { sid, node, claimUid, policy } = volume;
+  const marks = marksOf(ensemble, { sid, node, claimUid, policy, isOutdated: true });
+  await setPolicy(client, await undoRecall(client, volume), "Retain", marks);
+}
+
 export async function releaseVolume(client: KubeClient, volume: KeptVolume): Promise<void> {
-  const { object, isRecalled, claimUid, policy } = volume;
-  const { resourceVersion } = object.metadata;
-  // Kubernetes reclaims only a volume whose claim is gone.
-  const unreserve = [
-    { op: "test", path: "/metadata/resourceVersion", value: resourceVersion },
+  await setPolicy(client, await undoRecall(client, volume), volume.policy, {});
+}
+
+/** A volume that names a claim that is gone gets no other one. Only then can it be reclaimed. */
+async function undoRecall(client: KubeClient, volume: KeptVolume): Promise<KubeObject> {
+  const { object, isRecalled, claimUid } = volume;
+  if (!isRecalled) return object;
+  return client.patch(VOLUME, object.metadata, [
+    { op: "test", path: "/metadata/resourceVersion", value: object.metadata.resourceVersion },
     { op: "add", path: "/spec/claimRef/uid", value: claimUid },
-  ] as const;
-  const now = isRecalled ? await client.patch(VOLUME, object.metadata, unreserve) : object;
-  await setPolicy(client, now, policy, {});
+  ]);
+}
+
+function marksOf(ensemble: Ensemble, note: Note): object {
+  return {
+    labels: { [KEPT_FOR]: labelOf(ensemble) },
+    annotations: { [KEPT]: JSON.stringify(note) },
+  };
 }
 
 export function volumeNameOf(claim: KubeObject): string {

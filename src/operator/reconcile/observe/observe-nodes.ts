@@ -84,7 +84,8 @@ async function withKept(member: ObservedMember, context: NodeContext): Promise<O
   if (left[0] === undefined) return { ...member, claims };
   const { state } = await context.nodes.read(left[0].node, suspectAgeMsOf(context));
   const isRecalled = left.every((one) => one.isRecalled);
-  return { ...member, claims, former: { isNodeReady: state === "ready", isRecalled } };
+  const isOutdated = left.some((one) => one.isOutdated === true);
+  return { ...member, claims, former: { isNodeReady: state === "ready", isRecalled, isOutdated } };
 }
 
 function unplacedMsOf({ sid, claims }: ObservedMember, context: NodeContext): number | undefined {

@@ -100,6 +100,7 @@ function nameAction(ensemble: Ensemble, action: EnsembleAction): Named | null {
     case "applyChildren":
     case "recordSizes":
     case "placeProbe":
+    case "outdateVolumes":
     case "markClaim":
     case "wait":
     case "none":
