@@ -1,6 +1,7 @@
 /** `shed_connections`, `ensemble rebalance` and the advice of `status`, on three real servers. */
 import { appendFile } from "node:fs/promises";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+import type { Status } from "../../src/diagnose/status/status-result.ts";
 import { registerAdminCommands } from "../../src/cli/admin/command.ts";
 import { registerStatus } from "../../src/cli/status/command.ts";
 import type { EnsembleClient } from "../../src/client/index.ts";
@@ -102,7 +103,11 @@ test("rebalance gives a restarted server its share, once all is well", { timeout
   });
   await group.start("ensemble", 3);
   await group.whenLed();
-  const status = async (): Promise<unknown> => JSON.parse((await run("status")).lines.join(""));
+  const status = async () => {
+    const { state, next } = JSON.parse((await run("status")).lines.join("")) as Status;
+    // These warnings are right whenever the machine is busy.
+    return { state, next: next.filter((step) => !/Ensemble(Disk|Writes)Slow/u.test(step)) };
+  };
   const advice = / run 'ensemble rebalance -s 127\S+': next to no client uses server 3 /u;
   expect(await status()).toMatchObject({ state: "well", next: [expect.stringMatching(advice)] });
   const first = await rebalance();
