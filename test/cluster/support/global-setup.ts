@@ -6,7 +6,7 @@
 import { spawn, spawnSync, type SpawnOptions } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { claim } from "../../support/processes/claim.ts";
-import { CLUSTER_HOME } from "./kubectl.ts";
+import { CLUSTER_HOME, apply } from "./kubectl.ts";
 import { WHICH_CLUSTER } from "./which-cluster.ts";
 import { IMAGE, NEXT_VERSION } from "./versions.ts";
 
@@ -34,11 +34,33 @@ export async function setup(): Promise<void> {
   const flags = WHICH_CLUSTER === "api" ? ["--control-plane-only"] : [];
   await script("build.sh", ...flags);
   await script("up.sh", ...flags);
+  await keepLeasesWatched();
   if (WHICH_CLUSTER === "node") {
     await script("image.sh", CHECKOUT, IMAGE);
     const values = [`--build-arg=IMAGE=${IMAGE}`, `--build-arg=NEXT_VERSION=${NEXT_VERSION}`];
     await script("image.sh", NEXT_RECIPE, `ensemble:${NEXT_VERSION}`, ...values);
   }
+}
+
+/**
+ * When the last policy that reads a lease goes, an API server stops watching leases until it
+ * restarts. A test that removes the chart's policy would so disarm it in all later tests.
+ */
+async function keepLeasesWatched(): Promise<void> {
+  const name = "leases-stay-watched";
+  const common = { apiVersion: "admissionregistration.k8s.io/v1", metadata: { name } };
+  const rule = { apiGroups: ["absent.ensemble.dev"], apiVersions: ["v1"], resources: ["nothing"] };
+  const policy = {
+    paramKind: { apiVersion: "coordination.k8s.io/v1", kind: "Lease" },
+    matchConstraints: { resourceRules: [{ ...rule, operations: ["CREATE"] }] },
+    validations: [{ expression: "true" }],
+  };
+  const paramRef = { name, namespace: "default", parameterNotFoundAction: "Allow" };
+  const binding = { policyName: name, paramRef, validationActions: ["Audit"] };
+  await apply(
+    { ...common, kind: "ValidatingAdmissionPolicy", spec: policy },
+    { ...common, kind: "ValidatingAdmissionPolicyBinding", spec: binding },
+  );
 }
 
 /** Runs a script of the recipe. Its output appears in the output of the tests. */
