@@ -106,6 +106,7 @@ const OPERATOR: readonly (readonly [...Row, reaches?: Reaches])[] = [
     "a member went back past a deleted volume that had voted",
     { action: "outdateVolumes" },
   ],
+  [1844, "a restore waited for a pod that had fenced itself", { text: "is fenced, but" }],
   [432_305_901, "false alarm: a member went back to a foreign volume"],
   ...[432_305_950, 432_306_010, 432_306_274, 432_306_576, 432_307_597].map(
     (seed) => [seed, "false alarm: a former pod's own fence was passed on"] as const,

@@ -50,7 +50,7 @@ import {
 } from "./import.ts";
 import { planRebalance } from "./rebalance.ts";
 import { planRecovered, planRecovery, planStop, planSurvivor } from "./recover.ts";
-import { findProbing, planRelocation } from "./relocate.ts";
+import { findProbing, planFencedPod, planRelocation } from "./relocate.ts";
 import { describeStaging, planFailedPod, planRestore } from "./restore.ts";
 import { planDeletion, planRetirement } from "./retire.ts";
 import { planReplacement, planRoll } from "./roll.ts";
@@ -101,6 +101,7 @@ const RECOVERING: readonly Part[] = [
   planClaimGrowth,
   planSizes,
   planFailedPod,
+  planFencedPod,
   planSurvivor,
 ];
 const RUNNING: readonly Part[] = [

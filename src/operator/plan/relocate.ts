@@ -59,6 +59,19 @@ export function planRelocation(view: EnsembleView): EnsembleStep | null {
   return null;
 }
 
+/** Ends the fenced pods that a switch to restored data would wait for in vain. */
+export function planFencedPod(view: EnsembleView): EnsembleStep | null {
+  if (view.observed.recorded.recovery?.staged === undefined) return null;
+  for (const member of view.observed.members) {
+    // The restored data is on the present volume, so a recall does not matter any more.
+    const step = isVolumeLeaving(member)
+      ? null
+      : planReturn(view, { ...member, former: undefined });
+    if (step !== null) return { ...step, progress: "Restoring" };
+  }
+  return null;
+}
+
 function planLeaving(view: EnsembleView, member: ObservedMember): EnsembleStep | null {
   if (view.leader === null) return null;
   // A member on a lost node may still serve. Its volumes stay kept.

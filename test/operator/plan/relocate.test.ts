@@ -110,6 +110,19 @@ test("a fenced member whose node is back starts again on its volume", () => {
   expect(action).toEqual({ kind: "deletePod", sid: 3, uid: "pod-3", reason: "Fenced" });
 });
 
+test("a switch to restored data does not wait for a pod that has fenced itself", () => {
+  const observed = observedWith(3, { 3: fencing("pod-3") });
+  const staged = { voters: [1, 2, 3], epoch: 1001 };
+  const recovery = { survivor: 1, lostUid: "lost", zxid: 5n, others: [], source: "a", staged };
+  const recorded = { ...observed.recorded, phase: "Recovering", recovery } as const;
+  const renewal = { ensembleUid: recorded.ensembleUid, recovery };
+  const members = observed.members.map((member) => {
+    return { ...member, claims: member.claims.map((claim) => ({ ...claim, renewal })) };
+  });
+  const { action } = planEnsemble(wanted({}), { ...observed, recorded, members, committed: null });
+  expect(action).toEqual({ kind: "deletePod", sid: 3, uid: "pod-3", reason: "Fenced" });
+});
+
 test("a member that moves and does not end is fenced, although its node is unknown", () => {
   const stuck: Change = (member) => {
     const { pod, claims, ...rest } = onNode("unknown")(member);

@@ -259,8 +259,11 @@ export class EnsembleModel {
 
   #elect(): void {
     const able = [...this.#processes.values()].filter(
-      ({ sid, disk, state }) =>
-        state === "looking" && disk.isWhole && disk.config()?.voters.includes(sid) === true,
+      ({ sid, disk, state, podUid }) =>
+        state === "looking" &&
+        disk.isWhole &&
+        disk.frozenFor !== podUid &&
+        disk.config()?.voters.includes(sid) === true,
     );
     for (const candidate of able) {
       const config = candidate.disk.config();
