@@ -79,4 +79,21 @@ describe.skipIf(!HAS_PODS)("When a second node is lost", () => {
     expect(await ensemble.events("VolumeRecalled")).toHaveLength(1);
     await expect.poll(volumes, POLL).toEqual(before);
   });
+
+  test("a new volume that votes during a pause closes the way back", async () => {
+    await ensemble.whenReady(PATIENCE_MS);
+    const field = (path: string) => () => kubectl(`get pv -o jsonpath={.items[*].${path}}`);
+    const notes = field("metadata.annotations.ensemble\\.dev/kept");
+    await withoutNewVolumes(async () => {
+      await kubectl(`annotate pvc data-demo-1 -n ${NAMESPACE} ensemble.dev/move=true`);
+      await expect.poll(field("status.phase"), POLL).toContain("Released");
+      await ensemble.want({ ...SPEC, paused: true });
+      await whenSaid("Paused");
+      expect(await notes()).not.toContain("isOutdated");
+    });
+    await expect.poll(notes, POLL).toContain('"isOutdated":true');
+    await ensemble.want(SPEC);
+    await ensemble.whenReady(PATIENCE_MS);
+    await expect.poll(volumes, POLL).toHaveLength(3);
+  });
 });

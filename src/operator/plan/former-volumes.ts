@@ -39,16 +39,30 @@ export function planRelease(view: EnsembleView, member: ObservedMember): Ensembl
  * Otherwise, after the loss of the new claim, the next empty one would pass for the first.
  */
 export function planOutdating(view: EnsembleView, member: ObservedMember): EnsembleStep | null {
-  const { sid, former, pod, report, claims } = member;
-  if (former === undefined || former.isOutdated || pod?.unplacedForMs !== undefined) return null;
-  const isDeleted = claims.some(({ isKept, state }) => isKept !== true && state === "terminating");
+  const isToRelease = isCaughtUp(view, member) && !isNewClaimDeleted(member);
+  if (isToRelease || !isToOutdate(member)) return null;
+  const { sid } = member;
+  const reason = `${nameMembers(view, [sid])} may have writes that its former volume lacks`;
+  return { action: { kind: "outdateVolumes", sid }, reason, progress: "Healing" };
+}
+
+/** Closes the way back also while no volume is released, as in a pause. */
+export function findOutdating({ observed }: EnsembleView): EnsembleAction | null {
+  const member = observed.members.find(isToOutdate);
+  return member === undefined ? null : { kind: "outdateVolumes", sid: member.sid };
+}
+
+function isToOutdate(member: ObservedMember): boolean {
+  const { former, pod, report } = member;
+  if (former === undefined || former.isOutdated || pod?.unplacedForMs !== undefined) return false;
   // A server that still loads its disk reports no problem, and no data.
   const isWhole = report?.diskProblem === null && report.zxid > 0n;
   // Until its pod ends, a deleted claim can get all data unseen. A recall has fenced that pod.
-  const isDue = isDeleted ? isWhole || !former.isRecalled : isWhole && !isCaughtUp(view, member);
-  if (!isDue) return null;
-  const reason = `${nameMembers(view, [sid])} may have writes that its former volume lacks`;
-  return { action: { kind: "outdateVolumes", sid }, reason, progress: "Healing" };
+  return isWhole || (isNewClaimDeleted(member) && !former.isRecalled);
+}
+
+function isNewClaimDeleted({ claims }: ObservedMember): boolean {
+  return claims.some(({ isKept, state }) => isKept !== true && state === "terminating");
 }
 
 /** Takes a member back to its former volumes, if the new ones cannot get the data. */

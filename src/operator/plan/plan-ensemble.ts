@@ -36,6 +36,7 @@ import type { EnsembleView } from "./ensemble-view.ts";
 import type { EnsembleWanted } from "./ensemble-wanted.ts";
 import { withFencesFirst } from "./fence.ts";
 import { planBeginning, planFormation, planFormed } from "./form.ts";
+import { findOutdating } from "./former-volumes.ts";
 import { planClaimGrowth, planTemplateGrowth, planTemplateLabels } from "./grow-volumes.ts";
 import { planVolumes } from "./grow-volumes.ts";
 import { planHealing } from "./heal.ts";
@@ -142,8 +143,8 @@ export function planEnsemble(wanted: EnsembleWanted, observed: EnsembleObserved)
       planFirstSaslStep(view) ??
       withFencesFirst(view, planPhase(view)));
   if (phase === null || !isIdle(step)) return step;
-  // Marks on claims only record facts, so they are made when nothing else can be done.
-  const marking = phase === "Running" ? findUnmarked(view) : null;
+  // Marks on claims and volumes only record facts, so they are made when nothing else can be done.
+  const marking = findOutdating(view) ?? (phase === "Running" ? findUnmarked(view) : null);
   if (marking !== null) return { ...step, action: marking };
   if (wanted.isPaused) return step;
   const next = withTls(view, withStaging(view, step));

@@ -52,7 +52,7 @@ export function planRelocation(view: EnsembleView): EnsembleStep | null {
     const step =
       planRecall(view, member) ??
       planOutdating(view, member) ??
-      planReturn(view, member) ??
+      (member.former?.isRecalled === true ? null : planReturn(view, member)) ??
       planLeaving(view, member);
     if (step !== null) return step;
   }
@@ -64,9 +64,7 @@ export function planFencedPod(view: EnsembleView): EnsembleStep | null {
   if (view.observed.recorded.recovery?.staged === undefined) return null;
   for (const member of view.observed.members) {
     // The restored data is on the present volume, so a recall does not matter any more.
-    const step = isVolumeLeaving(member)
-      ? null
-      : planReturn(view, { ...member, former: undefined });
+    const step = isVolumeLeaving(member) ? null : planReturn(view, member);
     if (step !== null) return { ...step, progress: "Restoring" };
   }
   return null;
@@ -87,7 +85,7 @@ function planLeaving(view: EnsembleView, member: ObservedMember): EnsembleStep |
 function planReturn(view: EnsembleView, member: ObservedMember): EnsembleStep | null {
   const { sid, pod, node, claims } = member;
   if (pod === null || pod.state === "terminating" || node?.state !== "ready") return null;
-  if (!isFencedByAny(view, pod.uid) || member.former?.isRecalled === true) return null;
+  if (!isFencedByAny(view, pod.uid)) return null;
   const isNeeded = view.leader === null && claims.every(({ isKept }) => isKept === true);
   if (isVolumeLeaving(member) && !isNeeded) return null;
   if (isToMove(member) && view.leader !== null) return null;

@@ -98,6 +98,16 @@ test("a member goes back to its volume only if the new one is known to have no d
   expect(kindFor(moved({ former }, { diskProblem: "incomplete" }))).toBe("wait");
 });
 
+test.each([
+  ["nothing", {}, {}, "releaseVolumes"],
+  ["a pause", { isPaused: true }, {}, "outdateVolumes"],
+  ["a missing Secret", {}, { fileProblems: ["Secret a is missing"] }, "outdateVolumes"],
+])("a new volume that votes closes the way back, with %s in the way", (_, more, seen, kind) => {
+  const former = { isNodeReady: true, isRecalled: false, isOutdated: false };
+  const observed = observedWith(3, { 3: (member) => ({ ...member, former }) });
+  expect(planEnsemble(wanted(more), { ...observed, ...seen }).action).toEqual({ kind, sid: 3 });
+});
+
 test("a leader whose kubelet is gone hands over at once, if members are to be replaced", () => {
   const changes = { 1: onNode("lost") };
   expect(actionFor(3, changes)).toMatchObject({ kind: "transferLeadership", from: 1 });

@@ -58,7 +58,7 @@ export class Rules {
     wanted: EnsembleWanted,
     propagation: "Orphan" | "Background" = "Orphan",
   ): void {
-    const changesNothing = action.kind === "markClaim";
+    const changesNothing = action.kind === "markClaim" || action.kind === "outdateVolumes";
     if (wanted.isPaused && !wanted.isDeleted && !changesNothing) {
       throw new Violation("a paused ensemble is left alone", action.kind);
     }
