@@ -70,6 +70,7 @@ export {
   parseGroup,
   parseQuorumConfig,
   parseWeight,
+  participantsOf,
   type QuorumConfig,
 } from "./quorum-config.ts";
 export {

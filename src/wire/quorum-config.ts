@@ -71,6 +71,11 @@ export function makeQuorumConfig(parts: QuorumConfigParts): QuorumConfig {
   };
 }
 
+/** Returns the servers that have a vote. */
+export function participantsOf({ servers }: Pick<QuorumConfig, "servers">): ServerSpec[] {
+  return [...servers.values()].filter(({ role }) => role === "participant");
+}
+
 /** Writes a configuration as servers exchange it; `parseQuorumConfig` reads it back. */
 export function formatQuorumConfig(config: QuorumConfig): string {
   return [

@@ -1,5 +1,5 @@
 /** Reads from the configuration of an ensemble where its members listen for learners. */
-import { parseQuorumConfig, type PeerAddress } from "../../wire/index.ts";
+import { parseQuorumConfig, participantsOf, type PeerAddress } from "../../wire/index.ts";
 
 export interface Members {
   /** The ids of voters and observers. */
@@ -13,9 +13,9 @@ export interface Members {
 /** @param configText the content of `/zookeeper/config`. */
 export function findMembers(configText: string): Members {
   const { servers } = parseQuorumConfig(configText);
-  const ports = [...servers.values()]
-    .filter(({ role }) => role === "participant")
-    .flatMap(({ sid, addresses }) => addresses.map((address) => ({ ...address, sid })));
+  const ports = participantsOf({ servers }).flatMap(({ sid, addresses }) =>
+    addresses.map((address) => ({ ...address, sid })),
+  );
   const names = ports.map(({ host, quorumPort }) => `${host}:${quorumPort}`);
   return { ids: new Set(servers.keys()), ports, names };
 }

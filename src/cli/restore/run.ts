@@ -12,7 +12,7 @@ import type { BranchTarget, Restored, RestoreInput, WantedMoment } from "../../b
 import { EnsembleError } from "../../base/index.ts";
 import { readLaunch, loadAsItsServer, type ServerConfig } from "../../config/index.ts";
 import { readKeyFile, readServerKeys, type DiskKeys } from "../../storage/index.ts";
-import { formatHex } from "../../wire/index.ts";
+import { formatHex, participantsOf } from "../../wire/index.ts";
 import { chooseEnsemble } from "../backup/choose-ensemble.ts";
 import { describeMoment, momentOf } from "../backup/moment-text.ts";
 import { openArchiveStore } from "../backup/open-archive-store.ts";
@@ -211,7 +211,7 @@ function placeIn({ dataDir }: ServerConfig, source: string): string | null {
 
 function roleOf({ replicated, servers, myId }: ServerConfig): BranchTarget["role"] {
   if (!replicated) return "standalone";
-  const voters = [...servers.values()].filter(({ role }) => role === "participant");
+  const voters = participantsOf({ servers });
   if (!voters.some(({ sid }) => sid === myId)) return "observer";
   return voters.length === 1 ? "sole-voter" : "voter";
 }

@@ -3,7 +3,7 @@ import { createInterface } from "node:readline";
 import { EnsembleError, isLoopback, isWildcard } from "../../base/index.ts";
 import type { ServerConfig } from "../../config/index.ts";
 import { peekVolume } from "../../storage/index.ts";
-import type { ServerSpec } from "../../wire/index.ts";
+import { participantsOf, type ServerSpec } from "../../wire/index.ts";
 import { askOwnServer, ownPortOf, type OwnPort } from "./ask-own-server.ts";
 import type { CommandDeps } from "./output/command-deps.ts";
 
@@ -32,7 +32,7 @@ type Task = keyof typeof TASKS;
 /** Returns a warning if other members serve; otherwise null. */
 export async function warnOfOthers(config: ServerConfig, task: Task): Promise<string | null> {
   // Observers may stay up during a restore.
-  const voters = [...config.servers.values()].filter(({ role }) => role === "participant");
+  const voters = participantsOf(config);
   const others = config.replicated ? voters.filter(({ sid }) => sid !== config.myId) : [];
   const serves = await Promise.all(others.map((other) => isServing(config, other)));
   const ids = others.filter((_, index) => serves[index]).map(({ sid }) => sid);

@@ -5,7 +5,7 @@
  */
 import { isIP } from "node:net";
 import { isWildcard, isLoopback } from "../../base/index.ts";
-import { QuorumConfigError, parseRole } from "../../wire/index.ts";
+import { QuorumConfigError, parseRole, participantsOf } from "../../wire/index.ts";
 import type { ClientAddress, ServerRole, ServerSpec } from "../../wire/index.ts";
 import { ConfigError } from "../config-error.ts";
 import type { ReadTextFile } from "../read-text-file.ts";
@@ -47,7 +47,7 @@ export function readMembership(settings: MembershipSettings): MembershipConfig {
   const { lines, linesFile, version } = findServerLines(settings);
   const stated = readMembers(lines, linesFile);
   const { servers } = stated;
-  const voterCount = [...servers.values()].filter(({ role }) => role === "participant").length;
+  const voterCount = participantsOf({ servers }).length;
   checkVoters({ file: linesFile, voterCount, serverCount: servers.size, standaloneEnabled });
   const replicated = voterCount > 1 || !standaloneEnabled;
   const myId = readMyId(settings, replicated, servers);

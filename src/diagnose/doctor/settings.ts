@@ -2,7 +2,7 @@
 import { isLoopback, isWildcard } from "../../base/index.ts";
 import { findConfigKey } from "../../config/keys/index.ts";
 import type { ClientAddress, QuorumConfig, ServerSpec } from "../../wire/index.ts";
-import { failuresToStop } from "../status/quorum-margin.ts";
+import { failuresToStop, votersOf } from "../status/quorum-margin.ts";
 import { optional } from "./check.ts";
 import type { Known, Settings, Subject } from "./facts.ts";
 
@@ -60,12 +60,6 @@ export function isTrial(subject: Subject): boolean {
   const settings = optional(subject.settings);
   const ports = settings === undefined ? [] : clientPortsOf(subject, settings);
   return ports.length > 0 && ports.every(({ host }) => host !== null && isLoopback(host));
-}
-
-export function votersOf(members: QuorumConfig): number[] {
-  return [...members.servers.values()].flatMap(({ sid, role }) =>
-    role === "participant" ? Number(sid) : [],
-  );
 }
 
 /** Whether these servers can serve without the others. It respects groups and weights. */

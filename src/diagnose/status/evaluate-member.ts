@@ -13,7 +13,7 @@ import {
 import { findLinkFault } from "./link-faults.ts";
 import { concernsOf } from "./member-alerts.ts";
 import { isRefusal, problemOfCause, problemOfFault, rankOf, type Problem } from "./problems.ts";
-import { failuresToStop } from "./quorum-margin.ts";
+import { failuresToStop, votersOf } from "./quorum-margin.ts";
 
 export interface Verdict {
   readonly problem: Problem | null;
@@ -156,11 +156,6 @@ function lacksWholeDisks({ config }: ServerReport, probes: readonly Probe[]): bo
   const isUp = (id: number): boolean => lost.every(({ member }) => member.id !== id);
   const votes = votersOf(config).map((id) => ({ id, isUp: isUp(id) }));
   return failuresToStop(votes, config) === 0;
-}
-
-function votersOf(config: Observation["config"] | undefined): number[] {
-  const servers = [...(config?.servers.values() ?? [])];
-  return servers.filter(({ role }) => role === "participant").map(({ sid }) => Number(sid));
 }
 
 /** Whether a follower takes this disk for a foreign one. Its leader may have no identity. */

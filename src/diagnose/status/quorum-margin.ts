@@ -1,11 +1,16 @@
 /** Computes how near an ensemble is to losing its quorum, also with groups and weights. */
 import { isMajority } from "../../base/index.ts";
-import type { QuorumConfig } from "../../wire/index.ts";
+import { participantsOf, type QuorumConfig } from "../../wire/index.ts";
 
 /** A voter, and whether it counts for a quorum now. */
 export interface Vote {
   readonly id: number | null;
   readonly isUp: boolean;
+}
+
+/** Returns the ids of the voters; none if the members are not known. */
+export function votersOf(config: QuorumConfig | null | undefined): number[] {
+  return config ? participantsOf(config).map(({ sid }) => Number(sid)) : [];
 }
 
 /**

@@ -17,7 +17,12 @@ import {
   saveVolumeRecord,
   setFoldersAside,
 } from "../../storage/index.ts";
-import { formatQuorumConfig, makeQuorumConfig, type QuorumConfig } from "../../wire/index.ts";
+import {
+  formatQuorumConfig,
+  makeQuorumConfig,
+  participantsOf,
+  type QuorumConfig,
+} from "../../wire/index.ts";
 import type { MountedSettings } from "./mounted.ts";
 import { stage } from "./staged-data.ts";
 
@@ -47,7 +52,7 @@ export async function switchToStaged(
   const [snapshot] = parseSnapshotNames(await staged.names());
   const { zxid: lastZxid } = assertDefined(snapshot, "Restored data has a snapshot");
   const version = recoveredVersion({ lastZxid, acceptedEpoch: knownEpoch, configVersion: 0n });
-  const servers = [...members.servers.values()].filter(({ role }) => role === "participant");
+  const servers = participantsOf(members);
   await saveActiveConfig(staged, formatQuorumConfig(makeQuorumConfig({ servers, version })));
   const { ensembleUid: ensembleId, settings } = restoring;
   // Pods that were replaced on lost nodes stay out.

@@ -9,6 +9,7 @@ import {
   formatHex,
   formatQuorumConfig,
   parseQuorumConfig,
+  participantsOf,
   type QuorumConfig,
 } from "../../wire/index.ts";
 
@@ -74,7 +75,7 @@ const VOTERS_MAX = 31;
 export function readState(text: string): QuorumConfig | undefined {
   try {
     const config = parseQuorumConfig(text);
-    const voters = [...config.servers.values()].filter(({ role }) => role === "participant");
+    const voters = participantsOf(config);
     return voters.length === 0 || voters.length > VOTERS_MAX ? undefined : config;
   } catch (error) {
     if (error instanceof QuorumConfigError) return undefined;

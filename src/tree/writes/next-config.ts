@@ -14,6 +14,7 @@ import {
   parseNumberedKey,
   parseQuorumConfig,
   parseServerLine,
+  participantsOf,
 } from "../../wire/index.ts";
 import type { QuorumConfig, ReconfigRequest, ServerSpec } from "../../wire/index.ts";
 
@@ -45,7 +46,7 @@ export function nextConfig(
         ? { ...parseQuorumConfig((newMembers ?? "").replaceAll(",", "\n")), version }
         : makeQuorumConfig({ servers, version });
     checkEndpoints(next.servers.values());
-    const voters = [...next.servers.values()].filter(({ role }) => role === "participant");
+    const voters = participantsOf(next);
     const isShort = formatQuorumConfig(next).length <= CONFIG_BYTES_MAX;
     return isShort && voters.length >= votersMin ? next : ErrorCode.badArguments;
   } catch (error) {

@@ -1,9 +1,10 @@
 /** Finds voters that add no safety: too few, an even number, or too many in one place. */
 import { isLoopback, isWildcard } from "../../../base/index.ts";
 import type { QuorumConfig } from "../../../wire/index.ts";
+import { votersOf } from "../../status/quorum-margin.ts";
 import { given, optional, subjectsOf, warning, type Check, type Outcome } from "../check.ts";
 import type { Facts, Subject } from "../facts.ts";
-import { formatIds, isQuorum, votersOf } from "../settings.ts";
+import { formatIds, isQuorum } from "../settings.ts";
 
 export const voters: Check = {
   name: "voters",

@@ -4,7 +4,7 @@
  * such command. A leader also reports the progress of each learner, measured at the same moment as
  * its own.
  */
-import { formatHex } from "../../../wire/index.ts";
+import { formatHex, participantsOf } from "../../../wire/index.ts";
 import { lagBehind } from "../../../zab/index.ts";
 import type { ServerFacts, ServerParts } from "../server-facts.ts";
 import type { AdminCommand, CommandContext, CommandResult } from "./admin-command.ts";
@@ -104,8 +104,7 @@ function alertsOf({ health }: ServerFacts) {
 
 /** Returns the ids of the voters, as far as this server knows. */
 function votersOf({ ensemble }: ServerParts): bigint[] {
-  const servers = [...ensemble.active.servers.values()];
-  return servers.filter(({ role }) => role === "participant").map(({ sid }) => sid);
+  return participantsOf(ensemble.active).map(({ sid }) => sid);
 }
 
 /** Returns the mode in which clients are served, or the state that prevents it. */

@@ -1,6 +1,12 @@
 /** Admin commands that report on the ensemble as this server sees it (ZooKeeper 3.9 `Commands`). */
 import { formatAddress } from "../../../base/index.ts";
-import { formatHex, zxidCounter, zxidEpoch, type ServerSpec } from "../../../wire/index.ts";
+import {
+  formatHex,
+  participantsOf,
+  zxidCounter,
+  zxidEpoch,
+  type ServerSpec,
+} from "../../../wire/index.ts";
 import type { ServerFacts } from "../server-facts.ts";
 import type { AdminCommand, CommandContext, CommandResult } from "./admin-command.ts";
 
@@ -58,8 +64,7 @@ function observers({ facts }: CommandContext): CommandResult {
 }
 
 function votingView({ facts }: CommandContext): CommandResult {
-  const servers = facts.isInQuorum ? [...facts.members.servers.values()] : [];
-  const voters = servers.filter(({ role }) => role === "participant");
+  const voters = facts.isInQuorum ? participantsOf(facts.members) : [];
   const view = voters.map((server) => [
     String(server.sid),
     {
