@@ -60,6 +60,12 @@ test("prints the state, the table, the server's own words, and the steps", () =>
   ]);
 });
 
+test("prints an alternative apart from a further step", () => {
+  const status = { ...evaluate(three, leads(1, [])), next: ["keep a", "or, keep b", "look"] };
+  const steps = formatStatus(status, (_, text) => text).slice(-3);
+  expect(steps).toEqual(["Next: keep a", "  Or: keep b", "Then: look"]);
+});
+
 test("a leader that keeps clients away is well", () => {
   const leader = leads(1, [2, 3], "Cause: not-accepting-clients: leaderServes=no");
   expect(evaluate(three, leader, follows(2), follows(3))).toMatchObject({

@@ -32,10 +32,14 @@ export function formatStatus(status: Status, paint: Paint): string[] {
     ...formatVersions(members).map(escapeLine),
     ...details.map(escapeLine),
     ...unknown.map((gap) => paint("weak", `Unknown: ${escapeLine(gap)}`)),
-    ...steps.map(
-      (step, at) => `${at === 0 ? paint("strong", "Next:") : "Then:"} ${escapeLine(step)}`,
-    ),
+    ...steps.map((step, at) => formatStep(escapeLine(step), at, paint)),
   ];
+}
+
+/** An alternative must not read as a further step, because each may give up data. */
+function formatStep(step: string, at: number, paint: Paint): string {
+  if (at === 0) return `${paint("strong", "Next:")} ${step}`;
+  return step.startsWith("or, ") ? step.replace("or,", "  Or:") : `Then: ${step}`;
 }
 
 function formatRow(member: MemberStatus, paint: Paint): string[] {
