@@ -26,13 +26,7 @@ import {
   type EnsembleView,
 } from "./ensemble-view.ts";
 import { canFence, isFencedByAny, isFencedByOthers, planFence } from "./fence.ts";
-import {
-  hasKeptVolumes,
-  planKeeping,
-  planOutdating,
-  planRecall,
-  planRelease,
-} from "./former-volumes.ts";
+import { planKeeping, planOutdating, planRecall, planRelease } from "./former-volumes.ts";
 import { planHandOver } from "./hand-over.ts";
 import { endingMembers } from "./roll.ts";
 import { hasRoom, probingFor, type Probing } from "./room.ts";
@@ -114,9 +108,7 @@ function isAnyOnItsWay(view: EnsembleView): boolean {
   return membersToBe(view).some((member) =>
     isStranded(view, member)
       ? isFencedByOthers(view, member)
-      : member.pod === null
-        ? hasKeptVolumes(member) || member.claims.length === 0
-        : member.pod.uid !== member.node?.podUid,
+      : member.pod === null || member.pod.uid !== member.node?.podUid,
   );
 }
 

@@ -69,8 +69,9 @@ export function probingFor(
   const harmless = left?.kind === "zone" ? [] : [node?.zone, ...placesOf("zone", 0)];
   const zones = ignoresZones ? [] : placesOf("zone", 1).filter((one) => !harmless.includes(one));
   const nodes = [...new Set([...(node ? [node.name] : []), ...placesOf("node", 1)])];
-  // Another member may have taken the room since an earlier answer.
-  const taken = view.observed.members.map((one) => one.node?.name);
+  // Another member may have taken the room since an earlier answer. A probe may also have run in
+  // the place of a member, between two of its pods.
+  const taken = view.observed.members.map((one) => one.node?.podUid);
   return { kind: "placeProbe", sid, question: JSON.stringify([nodes, zones, taken]), nodes, zones };
 }
 

@@ -62,6 +62,22 @@ test.each([
   expect(action).toMatchObject({ kind: "placeProbe", nodes, zones });
 });
 
+test("the place of a member between two of its pods is no room for another one", () => {
+  const goal = wanted({ replicas: 5, replaceAfterMs: 0 });
+  const { action } = planEnsemble(goal, observedWith(5, { 5: lost }));
+  const probe = { question: action.question, hasRun: true, problem: null };
+  const kindWith = (change: Change): string => {
+    const changes = { 4: change, 5: (member: Member) => ({ ...lost(member), probe }) };
+    return planEnsemble(goal, observedWith(5, changes)).action.kind;
+  };
+  const renewed: Change = ({ pod, node, ...rest }) => {
+    return { ...rest, pod: { ...pod!, uid: "next" }, node: { ...node!, podUid: "next" } };
+  };
+  expect(kindWith((member) => member)).toBe("fencePod");
+  expect(kindWith((member) => ({ ...member, pod: null, report: null }))).toBe("wait");
+  expect(kindWith(renewed)).toBe("placeProbe");
+});
+
 test("two lost members of five are replaced, but no member of two", () => {
   expect(actionFor(5, { 4: lost, 5: lost })).toEqual({ kind: "fencePod", by: 1, uid: "pod-4" });
   expect(actionFor(2, { 2: lost }).kind).toBe("wait");
