@@ -1,5 +1,5 @@
 /** Healing is never worse than waiting. More seeds: `npm run sim:operator -- --healing`. */
-import { expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import { planEnsemble, type ObservedEnsembleMember } from "../../../src/operator/plan/index.ts";
 import { blocksOfSeeds } from "../blocks-of-seeds.ts";
 import { Violation } from "../violation.ts";
@@ -9,9 +9,10 @@ import type { Planner } from "./planner.ts";
 
 const SEEDS = 100;
 
-test.each(blocksOfSeeds(SEEDS))(
-  "from seed %i on, healing keeps each quorum of waiting",
-  (first) => {
+describe("healing keeps each quorum of waiting", () => {
+  const blocks: Record<string, number>[] = [];
+
+  test.each(blocksOfSeeds(SEEDS))("from seed %i on", (first) => {
     const sums: Record<string, number> = {};
     for (let seed = first; seed < first + SEEDS; seed += 1) {
       const compare = (): void => {
@@ -21,12 +22,26 @@ test.each(blocksOfSeeds(SEEDS))(
       };
       expect(compare, `npm run sim:operator -- --healing --seed ${seed} --verbose`).not.toThrow();
     }
-    for (const what of ["abandonPod", "recallVolumes", "requestMove", "better"]) {
+    blocks.push(sums);
+    for (const what of ["abandonPod", "recallVolumes", "requestMove"]) {
       expect(sums[what], what).toBeGreaterThan(SEEDS / 20);
     }
     expect(sums["excused"] ?? 0).toBeLessThan(sums["equal"]! / 5);
-  },
-);
+  });
+
+  // This is so rare that the count of a single block is chance.
+  test("and keeps some that waiting loses", () => {
+    const better = blocks.reduce((sum, block) => sum + (block["better"] ?? 0), 0);
+    expect(better).toBeGreaterThan((blocks.length * SEEDS) / 20);
+  });
+
+  test.each([
+    [626, "a probe ran in the place of another member"],
+    [955, "excused: a member was replaced twice in a row"],
+  ])("with seed %i (%s)", (seed) => {
+    expect(() => compareWithWaiting({ seed })).not.toThrow();
+  });
+});
 
 type Member = ObservedEnsembleMember;
 

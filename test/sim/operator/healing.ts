@@ -3,7 +3,8 @@
  * and only one has its lost members replaced. The faults are aimed at the steps of a replacement.
  * Whenever they pause, the healed one must serve if the other does.
  *
- * One case is excused: a member has gone to another node, and that node has failed too.
+ * One case is excused: the node of a member's new volume has failed too. It is still away, or it
+ * failed before that volume had the data, and the member is being replaced in turn.
  */
 import { randomInt, seededRandom } from "../../../src/base/index.ts";
 import { Violation } from "../violation.ts";
@@ -76,6 +77,7 @@ export function compareWithWaiting(request: RunRequest): Record<string, number> 
     for (let left = PAUSE_TICKS; left > 0 || last !== undefined; left -= 1) last = step([]);
     const [serves, would] = [healed, waiting].map(({ ensemble }) => ensemble.leaderSid !== null);
     const isExcused = voters.some((sid, index) => {
+      if (nodes.kept.get(sid)?.disk.isWhole === false) return true;
       const home = nodes.homeOf(sid);
       return home !== undefined && home !== homes[index] && (home.failure !== null || home.isFull);
     });
