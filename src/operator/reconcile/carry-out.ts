@@ -25,6 +25,7 @@ import {
   type KeptVolumes,
 } from "./children/kept-volumes.ts";
 import { compareChildren, isVital, liveOf } from "./children/live-children.ts";
+import { urgePods } from "./children/pod-marks.ts";
 import { deleteProbe, placeProbe } from "./children/probes.ts";
 import { growClaim } from "./children/volumes.ts";
 import { formatMarks } from "./observe/claim-marks.ts";
@@ -130,6 +131,7 @@ async function applyChildren(
   for (const child of wanted.filter((one) => isVital(one, ensemble))) {
     await putChild(child, liveOf(live, child), options);
   }
+  await urgePods(observation, options.client, options.wallMs);
 }
 
 /**

@@ -218,3 +218,29 @@ test("a majority on one node is named, and ends when a member is asked to move",
   expect(deleted).toEqual(["data-zk-0", "zk-0"]);
   expect(world.members().deeds).toEqual([]);
 });
+
+test("kubelets hear of a switch before the operator waits for a lost member again", async () => {
+  const { world } = await formed();
+  await loseNode(world);
+  const { server } = world;
+  const members = world.members();
+  const readReports = members.readReports.bind(members);
+  let written: string[] | undefined;
+  members.readReports = (target) => {
+    if (JSON.stringify(server.get("configmaps", "zk-config")).includes("id=restored")) {
+      written ??= server.requests.flatMap(({ verb, path }) =>
+        verb === "GET" ? [] : path.split("/").slice(-1),
+      );
+    }
+    return readReports(target);
+  };
+  const before = statusOf(world);
+  const staged = { voters: [1, 2, 3], epoch: 9 };
+  const lostEnsembleUid = before.ensembleUid;
+  const recovery = { survivor: 1, lostEnsembleUid, zxid: "0x5", source: "a", staged };
+  const status = { ...before, phase: "Recovering", ensembleUid: "restored", recovery };
+  server.patch("ensembles", world.ensemble(), { status });
+  await world.until(() => written !== undefined);
+  const afterwards = written!.slice(written!.lastIndexOf("zk-config"));
+  expect(afterwards).toEqual(expect.arrayContaining(["zk-config", "zk-1", "zk-2"]));
+});

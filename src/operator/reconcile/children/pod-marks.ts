@@ -9,7 +9,7 @@ import { KubeError, POD, type KubeClient } from "../../../kube/index.ts";
 import { ROLE_LABEL } from "../../desired/child.ts";
 import { annotationsOf, isBeingDeleted, labelsOf } from "../../objects/cluster-reader.ts";
 import { FIELD_MANAGER, SETTINGS } from "../../objects/resources.ts";
-import type { Membership } from "../../plan/ensemble-observed.ts";
+import type { Membership, Recorded } from "../../plan/ensemble-observed.ts";
 import { memberOf } from "../../plan/ensemble-view.ts";
 import type { Observation } from "../observe/observe.ts";
 
@@ -50,6 +50,23 @@ export async function markPods(
   }
 }
 
+/**
+ * Marks the pods again as soon as the order to switch is written. The first member that sees it may
+ * end the quorum, and the next observation takes seconds if a member is silent.
+ */
+export async function urgePods(
+  observation: Observation,
+  client: KubeClient,
+  wallMs: number,
+): Promise<void> {
+  if (isSwitching(observation.observed.recorded))
+    await markPods(observation, client, wallMs + URGE_MS);
+}
+
+function isSwitching({ phase, recovery }: Recorded): boolean {
+  return phase === "Recovering" && recovery?.staged !== undefined;
+}
+
 /** Returns the hash of the files that pods mount; undefined while there are none. */
 function mountedSettings(
   { live: { configMap }, tlsSecrets }: Observation,
@@ -67,10 +84,9 @@ function mountedSettings(
  * Its kubelet may have seen the last mark before the new files, and clients may be waiting.
  */
 function urgeOf({ observed }: Observation, sid: number, wallMs: number): string {
-  const { phase, recovery, ensembleUid } = observed.recorded;
+  const { ensembleUid } = observed.recorded;
   const reported = memberOf(observed, sid).report?.ensembleUid ?? ensembleUid;
-  const isLate =
-    phase === "Recovering" && recovery?.staged !== undefined && reported !== ensembleUid;
+  const isLate = isSwitching(observed.recorded) && reported !== ensembleUid;
   return isLate ? String(Math.floor(wallMs / URGE_MS)) : "";
 }
 
