@@ -86,7 +86,7 @@ export class FaultRun {
       for (const client of this.#clients) client.rest();
       await this.#evaluateEnd();
     } catch (error) {
-      this.#problems.push((error as Error).message);
+      this.#problems.push((error as Error).stack ?? String(error));
     }
     for (const client of this.#clients) client.end();
     for (const result of await failures) {

@@ -23,6 +23,7 @@ import {
   eventOf,
   pathOf,
   request,
+  unlessLost,
   type RawReply,
 } from "../support/raw-client.ts";
 import type { Workload } from "./workload.ts";
@@ -113,9 +114,10 @@ export class RecordingClient {
     try {
       this.#connection = await RawClient.dial(port, host, ANSWER_TIMEOUT_MS);
       await inTime(this.#connection, () => this.#openSession(this.#connection));
-    } catch {
-      // The server is down, does not serve, or is too slow: the next one may be better.
+    } catch (error) {
       await this.#leave();
+      // The server is down, does not serve, or is too slow: the next one may be better.
+      unlessLost(error);
     }
     const session = this.#session;
     if (this.#connection === undefined || session === undefined) return undefined;
@@ -179,8 +181,7 @@ export class RecordingClient {
       });
     } catch (error) {
       await this.#leave();
-      // A lost connection is normal here, but bytes that make no sense are an error.
-      if (!(error instanceof Error) || error.name !== "Error") throw error;
+      unlessLost(error);
     }
     const last = asked.at(-1);
     if (last?.kind !== "close" || waiting.size > 0) return;

@@ -73,6 +73,11 @@ export function framed(payload: Buffer): Buffer {
   return Buffer.concat([length, payload]);
 }
 
+/** Ignores a lost connection, and throws any other error, such as a malformed frame. */
+export function unlessLost(error: unknown): undefined {
+  if (!(error instanceof Error) || error.name !== "Error") throw error;
+}
+
 export class RawClient {
   readonly #socket: Socket;
   readonly #decoder = new FrameDecoder(FRAME_BYTES_MAX);
@@ -163,15 +168,16 @@ export class RawClient {
   }
 
   async connectResponse(): Promise<ConnectResponse> {
-    return readConnectResponse(new JuteReader(await this.#nextFrame()));
+    return this.#decode("ConnectResponse", await this.#nextFrame(), readConnectResponse);
   }
 
   /** Returns the next reply or event in order of arrival. */
   async next(): Promise<RawReply> {
     const frame = await this.#nextFrame();
-    const reader = new JuteReader(frame);
-    const [xid, zxid, err] = [reader.readInt(), reader.readLong(), reader.readInt()];
-    return { xid, zxid, err, body: frame.subarray(16) };
+    return this.#decode("reply", frame, (reader) => {
+      const [xid, zxid, err] = [reader.readInt(), reader.readLong(), reader.readInt()];
+      return { xid, zxid, err, body: frame.subarray(16) };
+    });
   }
 
   /** Returns the next `count` replies and events. */
@@ -195,6 +201,20 @@ export class RawClient {
   /** Drops the connection with a reset, so that the kernel keeps nothing of it. */
   reset(): void {
     if (this.#socket.writable) this.#socket.resetAndDestroy();
+  }
+
+  /** The error shows the bytes, because a wrong frame may be too rare to reproduce. */
+  #decode<T>(what: string, frame: Buffer, read: (reader: JuteReader) => T): T {
+    try {
+      return read(new JuteReader(frame));
+    } catch (cause) {
+      const { remoteAddress = "a closed connection", bytesRead } = this.#socket;
+      throw new RangeError(
+        `Expected a ${what} from ${remoteAddress}, but got the frame ${frame.toString("hex")} ` +
+          `among ${bytesRead} bytes: ${String(cause)}`,
+        { cause },
+      );
+    }
   }
 
   #take(frame: Buffer): void {

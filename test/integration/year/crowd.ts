@@ -7,7 +7,7 @@ import { randomInt, type Random } from "../../../src/base/index.ts";
 import { CreateMode, ErrorCode, OpCode, Xid, errorCodeName } from "../../../src/wire/index.ts";
 import { writeCreateRequest, type ConnectRequest } from "../../../src/wire/index.ts";
 import type { MemberLayout } from "../../support/ensemble/member-layout.ts";
-import { RawClient, body, connectRequest, request } from "../support/raw-client.ts";
+import { RawClient, body, connectRequest, request, unlessLost } from "../support/raw-client.ts";
 
 /** Slow clients ask for this node again and again. */
 export const LARGE_PATH = "/large";
@@ -128,9 +128,4 @@ function readSlowly(client: RawClient): void {
   for (let xid = 10; xid < 60; xid++) {
     client.write(request(xid, OpCode.getData, body.read(LARGE_PATH)));
   }
-}
-
-/** A lost connection is normal here, but bytes that make no sense are an error. */
-function unlessLost(error: unknown): undefined {
-  if (!(error instanceof Error) || error.name !== "Error") throw error;
 }
