@@ -27,6 +27,12 @@ const SMALL = {
   storage: { size: "100Mi" },
   resources: { requests: { cpu: "10m", memory: "64Mi" } },
 };
+const ADMIT_ALL = {
+  apiVersion: "networking.k8s.io/v1",
+  kind: "NetworkPolicy",
+  metadata: { name: "admit-all", namespace: NAMESPACE },
+  spec: { podSelector: {}, ingress: [{}] },
+};
 
 const three = new EnsembleOnCluster(NAMESPACE, "three");
 /** Its member stays at the old version. */
@@ -66,6 +72,8 @@ afterAll(async () => {
 });
 
 test(`the operator of ${COMMIT} runs ensembles, a schedule and a backup`, async () => {
+  // A backup of 0.1.0 tries only once, and the ensemble's policy admits a new pod after a moment.
+  if (OLD === "0.1.0") await apply(ADMIT_ALL);
   await three.want(SMALL);
   await pinned.want({ ...SMALL, replicas: 1, version: OLD });
   await Promise.all([three.whenReady(PATIENCE_MS), pinned.whenReady(PATIENCE_MS)]);
@@ -76,6 +84,7 @@ test(`the operator of ${COMMIT} runs ensembles, a schedule and a backup`, async 
   await write("/before");
   await backups.apply("EnsembleBackup", "old", spec);
   await backups.whenPhase("ensemblebackup old", "Complete");
+  await kubectl(`delete networkpolicy admit-all -n ${NAMESPACE} --ignore-not-found`);
   load = await UnderLoad.start(three.connectString);
 });
 
