@@ -1,4 +1,5 @@
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
+import * as logContent from "../../src/backup/archive/log-content.ts";
 import { openArchive } from "../../src/backup/archive/open-archive.ts";
 import { readSegments } from "../../src/backup/archive/read-logs.ts";
 import { payloadZxid } from "../../src/wire/index.ts";
@@ -44,4 +45,40 @@ test("readSegments() reports a damaged segment in its turn", async () => {
   const read = await Array.fromAsync(readSegments(store, segments));
   expect(read.map(({ payloads }) => payloads.length)).toEqual([1, 1, 1, 0, 1, 1]);
   expect(read[3]!.error?.message).toContain(segments[3]!.name);
+});
+
+test("readSegments() decodes no segment before its turn", async () => {
+  const { store } = await archiveOf(10);
+  const { segments } = await openArchive(store, "demo");
+  const decode = vi.spyOn(logContent, "decodeSegment");
+  onTestFinished(() => decode.mockRestore());
+  for await (const { segment } of readSegments(store, segments)) {
+    await new Promise((resolve) => setImmediate(resolve));
+    expect(decode.mock.lastCall?.[1]).toBe(segment);
+  }
+  expect(decode).toHaveBeenCalledTimes(10);
+});
+
+test("readSegments() reports a lost segment in its turn, also to a slow reader", async () => {
+  const { store } = await archiveOf(3);
+  const { segments } = await openArchive(store, "demo");
+  store.objects.delete(segments[2]!.name);
+  const errors = [];
+  for await (const { error } of readSegments(store, segments)) {
+    await new Promise((resolve) => setImmediate(resolve));
+    errors.push(error);
+  }
+  expect(errors).toMatchObject([null, null, { code: "not-found" }]);
+});
+
+test("readSegments() never takes a part of a truncated segment for the whole", async () => {
+  const { store } = await archiveOf(1);
+  const { segments } = await openArchive(store, "demo");
+  const content = store.objects.get(segments[0]!.name)!;
+  // The last four bytes are only a checksum.
+  for (let length = 0; length < content.length - 4; length++) {
+    store.objects.set(segments[0]!.name, content.subarray(0, length));
+    const read = await Array.fromAsync(readSegments(store, segments));
+    expect(read).toMatchObject([{ payloads: [], error: { code: "damaged" } }]);
+  }
 });

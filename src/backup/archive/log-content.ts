@@ -1,6 +1,6 @@
 /** The content of a log object: a log file of ZooKeeper, compressed with zstd. */
 import { promisify } from "node:util";
-import { constants, zstdCompress, zstdDecompress } from "node:zlib";
+import { constants, zstdCompress, zstdDecompressSync } from "node:zlib";
 import { errnoOf, formatLimit } from "../../base/index.ts";
 import {
   LOG_HEADER_BYTES,
@@ -24,7 +24,6 @@ import { parseBaseName, type Segment } from "../names/object-names-format.ts";
 import { OBJECT_BYTES_MAX, damagedObject, readWhole, type ArchiveStore } from "../stores/store.ts";
 
 const compress = promisify(zstdCompress);
-const decompress = promisify(zstdDecompress);
 
 /** The log of a base has all transactions of the time that its snapshot took. */
 const BASE_LOG_BYTES_MAX = 2 * 1024 * 1024 * 1024;
@@ -47,10 +46,14 @@ export function encodeLog(payloads: readonly Buffer[]): Promise<Buffer> {
 /** Returns the transactions of a log object. @throws BackupError `damaged` or `not-found`. */
 export async function readLog(store: ArchiveStore, name: string): Promise<Buffer[]> {
   const bytesMax = parseBaseName(name) === null ? OBJECT_BYTES_MAX : BASE_LOG_BYTES_MAX;
-  const content = await readWhole(store, name, bytesMax);
+  return decodeLog(store, name, await readWhole(store, name, bytesMax), bytesMax);
+}
+
+function decodeLog(store: ArchiveStore, name: string, content: Buffer, bytesMax: number): Buffer[] {
   let log: Buffer;
   try {
-    log = await decompress(content, { maxOutputLength: bytesMax });
+    // The thread pool would need a round trip for each 16 KiB, and keep memory in each thread.
+    log = zstdDecompressSync(content, { maxOutputLength: bytesMax });
     checkLogHeader(log);
   } catch (error) {
     const tooLong = `its content is longer than the limit of ${formatLimit(bytesMax)}`;
@@ -70,9 +73,9 @@ export async function readLog(store: ArchiveStore, name: string): Promise<Buffer
 }
 
 /** Returns the transactions of a segment, if they are those that its name tells. */
-export async function readSegment(store: ArchiveStore, segment: Segment): Promise<Buffer[]> {
+export function decodeSegment(store: ArchiveStore, segment: Segment, content: Buffer): Buffer[] {
   const { name, first, last, old } = segment;
-  const payloads = await readLog(store, name);
+  const payloads = decodeLog(store, name, content, OBJECT_BYTES_MAX);
   const isSame = (payload: Buffer | undefined, { zxid, timeMs }: Moment): boolean => {
     const found = payload === undefined ? null : momentOfTxn(payload);
     return found?.zxid === zxid && found.timeMs === timeMs;
