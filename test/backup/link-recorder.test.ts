@@ -1,5 +1,5 @@
 /** An archiver that keeps the end of its archive in order, beside a model ensemble. */
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { listHistories } from "../../src/backup/archive/histories.ts";
 import { createBase } from "../../src/backup/archiver/archiver.ts";
 import { LinkRecorder } from "../../src/backup/archiver/link-recorder.ts";
@@ -16,8 +16,8 @@ function setUp(store = new MemoryStore()) {
   const ensemble = new ModelEnsemble(traits, time);
   ensemble.write(0);
   const told: string[] = [];
-  const start = async (source = ensemble) => {
-    const how = { wantsBase: false, checksBase: true };
+  const start = async (source = ensemble, intact = new Set<string>()) => {
+    const how = { wantsBase: false, checksBase: true, intact };
     const { link, base } = await joinHistory({ store, name: "zk", source, clock }, how);
     void link.ended.then(({ message }) => told.push(message));
     const recorder = new LinkRecorder(link, clock, (message) => told.push(message));
@@ -54,6 +54,38 @@ test("takes a new base at its start if a byte of the only one has changed", asyn
   expect((await start()).base).toBeNull();
   store.objects.get(find("/snapshot."))![20]! ^= 1;
   expect((await start()).base).not.toBeNull();
+});
+
+test("reads each intact segment once, however often it connects", async () => {
+  const { store, ensemble, start } = setUp();
+  const intact = new Set<string>();
+  await (await start(ensemble, intact)).minutes(3, true);
+  const read = vi.spyOn(store, "read");
+  await (await start(ensemble, intact)).minutes(2, true);
+  await start(ensemble, intact);
+  await start(ensemble, intact);
+  const isSegment = (name: string): boolean => name.includes("/log/");
+  const segments = [...store.objects.keys()].filter(isSegment);
+  expect(segments).toHaveLength(5);
+  expect(read.mock.calls.map(([name]) => name).filter(isSegment)).toEqual(segments);
+});
+
+test("forgets the segments that are no longer among the newest", async () => {
+  const { ensemble, start, find } = setUp();
+  await (await start()).minutes(1, true);
+  const intact = new Set(["zk/log/former"]);
+  await start(ensemble, intact);
+  expect([...intact]).toEqual([find("/log/")]);
+});
+
+test("mends a damaged segment, also if the connection that found it wrote nothing", async () => {
+  const { store, ensemble, start, find, latest } = setUp();
+  const intact = new Set<string>();
+  await (await start(ensemble, intact)).minutes(3, true);
+  store.objects.get(find("/log/"))![20]! ^= 1;
+  await start(ensemble, intact);
+  await (await start(ensemble, intact)).minutes(1, true);
+  expect((await latest()).tree.digest).toBe(ensemble.tree.digest);
 });
 
 test("proves a quiet time after two minutes", async () => {

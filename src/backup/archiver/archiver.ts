@@ -68,8 +68,9 @@ export async function runArchiver(
   onEvent: (event: ArchiverEvent) => void,
 ): Promise<void> {
   let pauseMs = RETRY_MS;
-  // Once is enough: a base may be large, and each election brings a new connection.
+  // Once is enough: objects may be large, and each election brings a new connection.
   let checksBase = true;
+  const intact = new Set<string>();
   let hasWorked = false;
   let failures: Streak | undefined;
   const report = (event: ArchiverEvent): void => {
@@ -83,7 +84,7 @@ export async function runArchiver(
   };
   while (!signal.aborted) {
     try {
-      const joined = await joinHistory(options, { wantsBase: false, checksBase, signal });
+      const joined = await joinHistory(options, { wantsBase: false, checksBase, intact, signal });
       checksBase = false;
       await follow(joined, options, report, fail);
     } catch (error) {

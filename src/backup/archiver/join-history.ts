@@ -38,6 +38,8 @@ export interface JoinOptions {
   readonly wantsBase: boolean;
   /** Whether to read the newest base before the log is continued. @default false */
   readonly checksBase?: boolean;
+  /** The newest segments that former calls have found intact, by name. The call updates it. */
+  readonly intact?: Set<string>;
   readonly signal?: AbortSignal;
 }
 
@@ -138,7 +140,12 @@ async function checkEnd(store: ArchiveStore, archive: Archive, how: JoinOptions)
     archive,
     parts.filter(({ error }) => !isLocked(error)),
   );
-  for await (const { segment, error } of readSegments(store, newest)) {
+  const { intact = new Set<string>() } = how;
+  const names = new Set(newest.map(({ name }) => name));
+  for (const name of intact) if (!names.has(name)) intact.delete(name);
+  const unread = newest.filter(({ name }) => !intact.has(name));
+  for await (const { segment, error } of readSegments(store, unread)) {
+    if (error === null) intact.add(segment.name);
     // Another archiver may have merged it meanwhile.
     if (error === null || (error instanceof BackupError && error.code === "not-found")) continue;
     if (isLocked(error)) break;
