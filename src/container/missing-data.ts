@@ -7,9 +7,8 @@ import { dirname, join, resolve } from "node:path";
 import { EnsembleError } from "../base/index.ts";
 import { generalWarning, type ConfigWarning, type ServerConfig } from "../config/index.ts";
 import { VERSION_FOLDER, hasLostLog } from "../storage/index.ts";
-import { zxidEpoch } from "../wire/index.ts";
+import { hasVoterBesides, zxidEpoch } from "../wire/index.ts";
 import { IMAGES, type ChosenImage, type ImageChoice } from "./choose-image.ts";
-import { hasOtherVoters } from "./run-alone.ts";
 import { namesIn, storedFiles } from "./stored-files.ts";
 
 /** Where the data is if its volume is mounted one level too high or too low. */
@@ -21,7 +20,7 @@ export async function checkMissingData(
   chosen: ChosenImage,
   choice: ImageChoice,
 ): Promise<ConfigWarning[]> {
-  const isAlone = !hasOtherVoters(config, config.myId);
+  const isAlone = !hasVoterBesides(config, config.myId);
   const remarks = [
     findDataElsewhere(config, chosen, choice, isAlone),
     isAlone ? await findMissingLog(config, choice.root) : null,

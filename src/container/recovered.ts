@@ -6,8 +6,8 @@ import { join } from "node:path";
 import { recoveredMainFile, recoveredMembership, type ServerConfig } from "../config/index.ts";
 import { peekVolume } from "../storage/index.ts";
 import { readTextIfExists } from "../system/files/index.ts";
-import { makeZxid } from "../wire/index.ts";
-import { hasOtherVoters, leaveToServer, readEpochsOf } from "./run-alone.ts";
+import { hasVoterBesides, makeZxid } from "../wire/index.ts";
+import { leaveToServer, readEpochsOf } from "./run-alone.ts";
 
 export interface Recovered {
   /** The main file, in place of the text that the variables make. */
@@ -26,7 +26,7 @@ export async function findRecovered(config: ServerConfig, text: string): Promise
   if (sid === null || servers.get(sid)?.role !== "participant") return null;
   const isOpen = origin.replaces.length > 0 || (await readEpochsOf(config)).current < origin.epoch;
   const [note, key] = [join(dataDir, "recovery-in-variables"), `${origin.key}\n`];
-  const overrules = hasOtherVoters(config, sid);
+  const overrules = hasVoterBesides(config, sid);
   if (!isOpen || (overrules && readTextIfExists(note) === key)) return null;
   const dynamicFile = `${file}.dynamic.${makeZxid(origin.epoch, 0).toString(16)}`;
   const files = new Map([[dynamicFile, recoveredMembership({ sid, servers })]]);

@@ -5,19 +5,12 @@ import type { ServerConfig } from "../config/index.ts";
 import { Folder, StorageError, VERSION_FOLDER, nodeFiles } from "../storage/index.ts";
 import { peekFolders, readEpochs } from "../storage/index.ts";
 import type { Environment } from "../system/index.ts";
-import type { QuorumConfig } from "../wire/index.ts";
+import { hasVoterBesides } from "../wire/index.ts";
 import { wrongVariable, type Draft } from "./draft.ts";
 import type { StartNote } from "./start-note.ts";
 import { storedFiles } from "./stored-files.ts";
 
 const CONSENT = "ENSEMBLE_RUN_ALONE";
-
-type Members = Pick<QuorumConfig, "servers">;
-
-/** Whether the list has a voter besides the server `myId`. */
-export function hasOtherVoters({ servers }: Members, myId: bigint | null): boolean {
-  return [...servers.values()].some(({ sid, role }) => sid !== myId && role === "participant");
-}
 
 /**
  * Returns the note for this start.
@@ -35,7 +28,7 @@ export async function checkRunningAlone(
   const active = parseMembership((await peekFolders(config)).activeConfig ?? "");
   // After a reconfiguration, a server with `standaloneEnabled=false` follows its data's list.
   const isActive = config.replicated && active !== null && active.version >= config.configVersion;
-  if (hasOtherVoters(isActive ? active : config, config.myId)) {
+  if (hasVoterBesides(isActive ? active : config, config.myId)) {
     return { isAlone: false, aloneEpoch: 0 };
   }
   // Only a reconfiguration or `ensemble recover` gives a list a version.

@@ -5,6 +5,7 @@
 import type { Clock, Logger } from "../base/index.ts";
 import type { ServerConfig } from "../config/index.ts";
 import type { Storage } from "../storage/index.ts";
+import { participantsOf } from "../wire/index.ts";
 import type { Learner } from "../zab/index.ts";
 import { readFindings } from "./admin/commands/safety-commands.ts";
 import type { QuotaReport } from "./limits/quota-report.ts";
@@ -56,7 +57,6 @@ function readGauges(parts: ServerParts): ServerGauges {
   for (const connection of connections) outstandingRequests += connection.pendingCount;
   const findings = readFindings(parts, { replica, ensemble: view, clients: processor });
   processor.metrics.namespaces.makeRoom((path) => tree.getNode(path) !== undefined);
-  const members = [...view.active.servers.values()];
   return {
     latencyMinMs: statistics.latency.minMs,
     latencyMeanMs: statistics.latency.meanMs,
@@ -80,9 +80,7 @@ function readGauges(parts: ServerParts): ServerGauges {
     localSessions: processor.sessions.localCount,
     isStandalone: !config.replicated,
     quorumSize:
-      config.replicated && !processor.isReadOnly
-        ? members.filter(({ role }) => role === "participant").length
-        : null,
+      config.replicated && !processor.isReadOnly ? participantsOf(view.active).length : null,
     syncedObservers: mayHaveObservers(parts)
       ? synced(replica.peer.learners(), "observers").length
       : null,

@@ -70,6 +70,7 @@ export {
   parseGroup,
   parseQuorumConfig,
   parseWeight,
+  hasVoterBesides,
   participantsOf,
   type QuorumConfig,
 } from "./quorum-config.ts";

@@ -76,6 +76,14 @@ export function participantsOf({ servers }: Pick<QuorumConfig, "servers">): Serv
   return [...servers.values()].filter(({ role }) => role === "participant");
 }
 
+/** Whether any server other than `ownId` has a vote. */
+export function hasVoterBesides(
+  config: Pick<QuorumConfig, "servers">,
+  ownId: bigint | null,
+): boolean {
+  return participantsOf(config).some(({ sid }) => sid !== ownId);
+}
+
 /** Writes a configuration as servers exchange it; `parseQuorumConfig` reads it back. */
 export function formatQuorumConfig(config: QuorumConfig): string {
   return [

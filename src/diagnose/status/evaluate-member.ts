@@ -138,7 +138,7 @@ function isForeign(probe: Probe, { probes, config }: Observation): boolean {
 }
 
 /**
- * Whether a member waits for former voters, while its leader is the only voter. Without a
+ * Tells whether a member waits for former voters, while its leader is the only voter. Without a
  * recovery, the leader may be the one that is wrong, so a member with a whole disk does not count.
  */
 function hasFormerVoters(probe: Probe, leader: ServerReport | undefined): boolean {

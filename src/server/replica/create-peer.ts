@@ -2,7 +2,7 @@
 import { randomUUID } from "node:crypto";
 import type { Clock, Random, Logger } from "../../base/index.ts";
 import type { ServerConfig } from "../../config/index.ts";
-import { clockEpoch, participantsOf, type QuorumConfig } from "../../wire/index.ts";
+import { clockEpoch, hasVoterBesides, type QuorumConfig } from "../../wire/index.ts";
 import { Peer, defaultTiming, membershipOf } from "../../zab/index.ts";
 import type { FrameLimits, PeerOptions } from "../../zab/index.ts";
 import type { MemoryBudget } from "../memory/index.ts";
@@ -20,8 +20,7 @@ function learnerQueueBytesMax({ config, budget }: CreatePeerOptions): number {
 
 /** Whether there are other voters, which have everything that was acknowledged. */
 export function hasOtherVoters({ replicated, servers, myId }: ServerConfig): boolean {
-  const voters = participantsOf({ servers });
-  return replicated && voters.some(({ sid }) => sid !== myId);
+  return replicated && hasVoterBesides({ servers }, myId);
 }
 
 export interface CreatePeerOptions {

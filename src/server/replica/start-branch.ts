@@ -7,7 +7,7 @@ import type { Logger } from "../../base/index.ts";
 import type { ServerConfig } from "../../config/index.ts";
 import { StorageError, isDamage, type Storage } from "../../storage/index.ts";
 import { MARK_PATH, UNRECORDED_KEY, newOrigin, zxidEpoch } from "../../wire/index.ts";
-import { OpCode, decodeTxn, effectiveParts, formatHex } from "../../wire/index.ts";
+import { OpCode, decodeTxn, effectiveParts, formatHex, hasVoterBesides } from "../../wire/index.ts";
 import type { BranchOrigin, Standing, VolumeRecord } from "../../wire/index.ts";
 import { readState } from "../reconfig/index.ts";
 import type { LoadedState } from "./load-state.ts";
@@ -114,9 +114,8 @@ async function hadOtherVoters({ branch }: VolumeRecord, start: Start): Promise<b
   if (branch !== undefined) return true;
   if (config.replicated && config.configVersion > 0n) return false;
   // The disk is from ZooKeeper or from 0.2.0, or has only followed them.
-  const servers = [...(readState(recorded ?? loaded.configText)?.servers.values() ?? [])];
-  const others = servers.filter(({ sid, role }) => sid !== config.myId && role === "participant");
-  return servers.length > 1 && others.length > 0;
+  const servers = readState(recorded ?? loaded.configText)?.servers;
+  return servers !== undefined && servers.size > 1 && hasVoterBesides({ servers }, config.myId);
 }
 
 /** Whether the log has all transactions after `from` up to `to`, and no write of a client. */
