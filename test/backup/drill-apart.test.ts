@@ -41,8 +41,11 @@ test("a drill returns the new base, or the error that names a damaged object", a
   const folder = path.join(archive, "demo", "log");
   const name = readdirSync(folder).sort().at(-1)!;
   writeFileSync(path.join(folder, name), "damaged");
-  await expect(start(60_000)).rejects.toMatchObject({
+  const failed = start(60_000);
+  await expect(failed).rejects.toMatchObject({
     code: "damaged",
     message: expect.stringContaining(name),
   });
+  await expect(failed).rejects.toThrow("restart its archiver");
+  await expect(failed).rejects.toThrow("With --force, a restore or an export goes past that");
 });

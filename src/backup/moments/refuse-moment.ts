@@ -14,6 +14,12 @@ import { spellMoment, type Moment } from "../names/moment.ts";
 /** Damaged objects that a message names. `verify` names all. */
 const NAMED_MAX = 3;
 
+const REPAIR =
+  "If the ensemble still has its data, restart its archiver to fetch recent segments again, " +
+  "or take a new backup";
+/** Names the commands, because a drill has no such option. */
+const FORCE = "With --force, a restore or an export goes past that, and says what may be missing";
+
 /**
  * Returns the error for a moment that needs all from `from` to `zxid`, which no range has.
  * It is that of a missing key if one is the cause.
@@ -40,11 +46,11 @@ export function refuseAround(
   const isLost =
     before !== undefined && (after !== undefined || findKnownEnd(archive) > before.zxid);
   const code = causes.length > 0 ? "damaged" : isLost ? "gap" : "not-found";
-  const force = "With --force, the command goes past that, and says what may be missing";
   const lines = [
     describeNearest(archive, before, after),
     ...describeDamage(causes),
-    ...(code === "not-found" ? [] : [force]),
+    ...(isLost && after === undefined ? [REPAIR] : []),
+    ...(code === "not-found" ? [] : [FORCE]),
   ];
   return new BackupError(code, lines.join("\n"));
 }
@@ -65,13 +71,14 @@ function describeNearest(archive: Archive, before?: Moment, after?: Moment): str
   }
   if (after !== undefined) return `The archive begins at ${spellMoment(after)}, after this moment`;
   if (before === undefined) return `The archive has no usable base of '${archive.ensemble}'`;
-  const choice = `For that moment, give --zxid ${formatHex(before.zxid)}`;
+  const choice = `give --zxid ${formatHex(before.zxid)}`;
   const end = findKnownEnd(archive);
   if (end > before.zxid) {
     const lost = `the history went on to ${formatHex(end)} at least`;
-    return `The archive leads only to ${spellMoment(before)}, but ${lost}. ${choice}`;
+    const advice = `To restore the earlier moment, ${choice}`;
+    return `The archive leads only to ${spellMoment(before)}, but ${lost}. ${advice}`;
   }
   const quietMs = archive.notes.reduce((ms, { untilMs }) => Math.max(ms, untilMs), before.timeMs);
   const unknown = `it cannot tell what happened after ${new Date(quietMs).toISOString()}`;
-  return `The archive ends at ${spellMoment(before)}, and ${unknown}. ${choice}`;
+  return `The archive ends at ${spellMoment(before)}, and ${unknown}. For that moment, ${choice}`;
 }
