@@ -54,6 +54,8 @@ const NODE_FLAGS = [
   "--invocation-count-for-turbofan=1000",
   "--no-short-builtin-calls",
   "--no-memory-reducer",
+  // A full collection would fall into the count of some runs only.
+  "--initial-old-space-size=1024",
 ];
 const PROFILE_FLAGS = ["--perf-basic-prof", "--no-logfile-per-isolate"];
 
