@@ -76,7 +76,7 @@ export function participantsOf({ servers }: Pick<QuorumConfig, "servers">): Serv
   return [...servers.values()].filter(({ role }) => role === "participant");
 }
 
-/** Whether any server other than `ownId` has a vote. */
+/** Returns true if any server other than `ownId` has a vote. */
 export function hasVoterBesides(
   config: Pick<QuorumConfig, "servers">,
   ownId: bigint | null,
