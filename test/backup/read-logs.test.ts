@@ -2,6 +2,7 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import * as logContent from "../../src/backup/archive/log-content.ts";
 import { openArchive } from "../../src/backup/archive/open-archive.ts";
 import { readSegments } from "../../src/backup/archive/read-logs.ts";
+import { OBJECT_BYTES_MAX } from "../../src/backup/stores/store.ts";
 import { payloadZxid } from "../../src/wire/index.ts";
 import { ArchivedHistory, MemoryStore } from "./support/archived-history.ts";
 
@@ -82,3 +83,23 @@ test("readSegments() never takes a part of a truncated segment for the whole", a
     expect(read).toMatchObject([{ payloads: [], error: { code: "damaged" } }]);
   }
 });
+
+test("readSegments() lets the log of a base be longer than a segment", async () => {
+  const history = await archiveOf(0);
+  for (const number of [1, 2]) history.create(`/n${number}`, number);
+  await history.addSegment(1, 2);
+  await history.addBase();
+  const { store } = history;
+  const { bases, segments } = await openArchive(store, "demo");
+  const segment = segments[0]!;
+  const log = { ...segment, name: bases[0]!.snapshot.name.replace("/snapshot.", "/log.") };
+  const payloads = await logContent.readLog(store, segment.name);
+  const long = payloads.map((payload) => Buffer.concat([payload], OBJECT_BYTES_MAX / 2));
+  const content = await logContent.encodeLog(long);
+  for (const { name } of [log, segment]) store.objects.set(name, content);
+  const read = await Array.fromAsync(
+    readSegments(store, [log, segment]),
+    (it) => it.error?.message,
+  );
+  expect(read).toEqual([undefined, expect.stringContaining("limit of 160 MiB")]);
+}, 60_000);

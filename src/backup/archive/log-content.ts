@@ -45,11 +45,20 @@ export function encodeLog(payloads: readonly Buffer[]): Promise<Buffer> {
 
 /** Returns the transactions of a log object. @throws BackupError `damaged` or `not-found`. */
 export async function readLog(store: ArchiveStore, name: string): Promise<Buffer[]> {
-  const bytesMax = parseBaseName(name) === null ? OBJECT_BYTES_MAX : BASE_LOG_BYTES_MAX;
-  return decodeLog(store, name, await readWhole(store, name, bytesMax), bytesMax);
+  return decodeLog(store, name, await fetchLog(store, name));
 }
 
-function decodeLog(store: ArchiveStore, name: string, content: Buffer, bytesMax: number): Buffer[] {
+/** Returns the compressed content of a log object. */
+export function fetchLog(store: ArchiveStore, name: string): Promise<Buffer> {
+  return readWhole(store, name, bytesMaxOf(name));
+}
+
+function bytesMaxOf(name: string): number {
+  return parseBaseName(name) === null ? OBJECT_BYTES_MAX : BASE_LOG_BYTES_MAX;
+}
+
+function decodeLog(store: ArchiveStore, name: string, content: Buffer): Buffer[] {
+  const bytesMax = bytesMaxOf(name);
   let log: Buffer;
   try {
     // The thread pool would need a round trip for each 16 KiB, and keep memory in each thread.
@@ -75,7 +84,7 @@ function decodeLog(store: ArchiveStore, name: string, content: Buffer, bytesMax:
 /** Returns the transactions of a segment, if they are those that its name tells. */
 export function decodeSegment(store: ArchiveStore, segment: Segment, content: Buffer): Buffer[] {
   const { name, first, last, old } = segment;
-  const payloads = decodeLog(store, name, content, OBJECT_BYTES_MAX);
+  const payloads = decodeLog(store, name, content);
   const isSame = (payload: Buffer | undefined, { zxid, timeMs }: Moment): boolean => {
     const found = payload === undefined ? null : momentOfTxn(payload);
     return found?.zxid === zxid && found.timeMs === timeMs;

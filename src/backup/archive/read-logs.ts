@@ -4,8 +4,8 @@
  */
 import { toError } from "../../base/index.ts";
 import type { Segment } from "../names/object-names-format.ts";
-import { readWhole, type ArchiveStore } from "../stores/store.ts";
-import { decodeSegment } from "./log-content.ts";
+import type { ArchiveStore } from "../stores/store.ts";
+import { decodeSegment, fetchLog } from "./log-content.ts";
 
 /** Segments that are fetched at a time. The largest have 8 MiB. */
 const SEGMENTS_MAX = 8;
@@ -28,7 +28,7 @@ export async function* readSegments(
 ): AsyncGenerator<ReadSegment> {
   const begun: Fetch[] = [];
   for (const segment of segments) {
-    const content = readWhole(store, segment.name);
+    const content = fetchLog(store, segment.name);
     // A failure is reported in its turn, if the caller reads that far.
     content.catch(() => undefined);
     begun.push({ segment, content });
