@@ -77,7 +77,7 @@ export class DataTree implements SnapshotSource {
     this.#insertConfig(zookeeper);
   }
 
-  /** Returns how a node with this `ephemeralOwner` ends. */
+  /** Returns the node kind that this `ephemeralOwner` encodes. */
   kindOf(ephemeralOwner: bigint): NodeKind {
     return nodeKind(ephemeralOwner, this.#reads353);
   }
@@ -118,7 +118,7 @@ export class DataTree implements SnapshotSource {
     return this.#store.approximateBytes;
   }
 
-  /** The memory that the nodes and their ACLs count as; see `footprint.ts`. */
+  /** The estimated memory use of nodes and ACLs; see `footprint.ts`. */
   get footprintBytes(): number {
     const { approximateBytes, nodes, ephemerals, acls } = this.#store;
     const onHeap = ephemerals.footprintBytes + acls.footprintBytes;

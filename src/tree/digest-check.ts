@@ -1,15 +1,14 @@
 /**
- * Decides whether a tree is the one that the digests in its transactions speak of.
+ * Verifies a tree against the digests in its transactions.
  *
- * Mostly the two digests are equal. But a leader of ZooKeeper, or of Ensemble 0.1.0, predicts
- * that a parent's counter wraps around, while every tree keeps it at its end. Its digests then
- * count a *phantom* in place of that parent, and the error is handed on from digest to digest until
- * the leader has no proposal left. The log does not tell when the leader dropped a phantom or had
- * no proposal left. So the check tries these few cases, and one of them must give the digest to the
- * bit. Any other difference is a mismatch.
+ * Normally the digests are equal. But a ZooKeeper or Ensemble 0.1.0 leader predicts that a parent's
+ * child counter wraps around, whereas trees saturate it. Its digests then include a *phantom*
+ * version of that parent, and the error carries over until the leader has no outstanding proposals.
+ * The log does not record when that happened, or when the leader dropped a phantom. So the check
+ * tries these few cases, and one must match exactly. Any other difference is a mismatch.
  *
- * A snapshot does not tell the error at its moment. If a parent in it is at its end and was used in
- * the same epoch, the check takes the error from the first transactions, and holds the rest to it.
+ * A snapshot does not record the error. If it has a saturated parent that was used in the same
+ * epoch, the check learns the error from the first transactions, and verifies the rest against it.
  */
 import { OpCode, effectiveParts, parentPath, zxidCounter, zxidEpoch } from "../wire/index.ts";
 import type { DecodedTxn, SingleTxn, Txn, TxnView } from "../wire/index.ts";
@@ -22,7 +21,7 @@ import type { ZNode } from "./nodes/znode.ts";
 /** The cases grow with each parent of one transaction. With more parents, any error passes. */
 const PARENTS_MAX = 6;
 
-/** A parent at its end, as the leader may still see it. */
+/** A parent with a saturated counter, as the leader may still see it. */
 interface Phantom {
   /** The last creation of a child; null if it was before the snapshot. */
   readonly creation: Creation | null;
@@ -180,7 +179,7 @@ function errorOf(node: ZNode, { counter, zxid }: Creation): number {
   return scratch.refreshDigest() - node.digest;
 }
 
-/** Returns the last creation or deletion of a child. Creations at the end leave `pzxid` alone. */
+/** Returns the last child creation or deletion. Once saturated, creations leave `pzxid` alone. */
 function lastUse(node: ZNode): bigint {
   return node.children.reduce((last, { czxid }) => (czxid > last ? czxid : last), node.pzxid);
 }

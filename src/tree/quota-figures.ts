@@ -12,7 +12,7 @@ export type QuotaFigures = Map<string, bigint>;
 /** All four numbers fit twice. Each write below a quota reads its nodes, so they must be short. */
 export const QUOTA_BYTES_MAX = 256;
 
-/** Reads the figures within the limit. Other servers may have taken a longer text. */
+/** Parses up to `QUOTA_BYTES_MAX`. Other servers may have accepted a longer text. */
 export function parseQuotaFigures(data: Buffer | null): QuotaFigures {
   const figures: QuotaFigures = new Map();
   if (data === null) return figures;

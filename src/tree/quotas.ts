@@ -2,7 +2,7 @@
  * Quotas on subtrees (ZooKeeper 3.9 `DataTree`, `Quotas`): which paths have one, and how much of it
  * is used. A quota on `/a` is the node `/zookeeper/quota/a/zookeeper_limits`. Next to it,
  * `zookeeper_stats` holds the number of nodes and bytes at and below `/a`. Each server updates
- * these figures by itself as it applies transactions. The updates change no stat, fire no watch and
+ * these values by itself as it applies transactions. The updates change no stat, fire no watch and
  * are not part of the digest. After loading a snapshot, the server counts again.
  *
  * A change counts only for the innermost quota above it. The root cannot have a quota. The preparer
@@ -153,7 +153,7 @@ function limitedPath(path: string): string | null {
   return subject === "" ? null : subject;
 }
 
-/** Returns the path that a node in a quota's folder applies to; "" for the root. */
+/** Returns the path that a node under `/zookeeper/quota` applies to; "" for the root. */
 function subjectOf(path: string): string {
   return path.slice(QUOTA_FOLDER.length - 1, path.lastIndexOf("/"));
 }

@@ -58,7 +58,7 @@ export class SessionTracker {
   }
 
   /**
-   * Extends a session's deadline after a sign of life. Returns false if the session is unknown or
+   * Extends a session's deadline after a heartbeat. Returns false if the session is unknown or
    * closing.
    *
    * @param timeoutMs the session's timeout as the server that serves it reports it; replaces the

@@ -1,6 +1,6 @@
 /**
- * The branch of a disk: what decides whether its history and another one are the same (decision
- * 0032). Its name is the disk's `historyId`. Disks, votes and joins carry it as JSON.
+ * The branch record of a disk, which detects diverged histories (decision 0032). A branch is named
+ * by the disk's `historyId`. Disks, votes and learner handshakes carry it as JSON.
  */
 import { WireError } from "./wire-error.ts";
 import { formatHex } from "./zxid.ts";
@@ -21,7 +21,7 @@ export interface BranchOrigin {
   readonly epoch: number;
   /** The same on all voters that may begin the branch together. */
   readonly key: string;
-  /** The histories whose loss a person has accepted by making this branch, oldest first. */
+  /** The histories that an administrator discarded by creating this branch, oldest first. */
   readonly replaces: readonly string[];
 }
 
@@ -32,11 +32,11 @@ export interface Branch {
   readonly origin?: BranchOrigin | undefined;
   /** Whether the disk has last served as the only voter. */
   readonly isAlone?: boolean | undefined;
-  /** What an only voter goes back to, if it meets other voters and no client has written. */
+  /** The state that a sole voter reverts to if it finds other voters before any client write. */
   readonly before?: Standing | undefined;
 }
 
-/** What a server tells others about its history. */
+/** The history summary that a server sends to its peers. */
 export interface Standing {
   readonly historyId?: string | undefined;
   readonly branch?: Branch | undefined;
@@ -50,7 +50,7 @@ export interface Standing {
 /** A restore gives this node its zxid as `mzxid`, which no client's write does in practice. */
 export const MARK_PATH = "/zookeeper";
 
-/** The key of restored data that has no record of its restore. Its moment is unknown. */
+/** The key of restored data without a restore record. Its recovery point is unknown. */
 export const UNRECORDED_KEY = "unrecorded";
 
 /** The number of replaced histories that a branch remembers. */
@@ -159,5 +159,5 @@ export function parseFields(text: string): Readonly<Record<string, unknown>> {
 }
 
 function notBranch(): WireError {
-  return new WireError("bad-value", `Cannot decode branch: expected one of format ${FORMAT}`);
+  return new WireError("bad-value", `Cannot decode branch: expected format ${FORMAT}`);
 }

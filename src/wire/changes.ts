@@ -12,8 +12,8 @@ import { WireError } from "./wire-error.ts";
 export const CHANGES_OP = 2001;
 
 /**
- * Other servers close the connection at an unknown request. So a client first syncs the path
- * `question`. They repeat it in their reply, and a server that has the request says `answer`.
+ * Feature detection, because other servers disconnect on an unknown request. The client syncs the
+ * path `question`: they echo it, and a server that supports changes replies with `answer`.
  */
 export const CHANGES_PROBE = { question: "/zookeeper/changes", answer: "/zookeeper/changes/1" };
 

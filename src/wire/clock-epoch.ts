@@ -1,6 +1,6 @@
 /**
- * The epoch that a restore takes from the clock. It rises faster than elections use epochs up, so
- * each restore has a higher one than all before it, and nobody has to note them.
+ * The clock-derived epoch of a restore. It grows faster than elections consume epochs, so each
+ * restore gets a higher one than all earlier ones, without stored state.
  */
 
 const BEGIN_MS = Date.UTC(2026, 0, 1);

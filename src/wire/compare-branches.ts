@@ -15,14 +15,14 @@ export function mayVoteTogether(a: Standing, b: Standing): boolean {
 /** Whether a learner may take over the history of a leader. */
 export function mayFollow(learner: Standing, leader: Standing): boolean {
   if (learner.lastZxid <= 0n) return true;
-  // An only voter has observers, and wins no election against them.
+  // A sole voter's learners are observers, which do not compete with it in elections.
   const branch = leader.branch && { ...leader.branch, isAlone: false };
   return isOneHistory(learner, { ...leader, branch }) && !isLater(learner, leader);
 }
 
 /**
- * Whether two voters begin one branch, and `a` has brought more of the former history. That is so
- * after an undo, where each voter goes back to its own files.
+ * Whether two voters start the same branch, and `a` has more of the previous history. That happens
+ * after an undo, where each voter reverts to its own files.
  */
 export function isLater(a: Standing, b: Standing): boolean {
   const [ours, theirs] = [newOrigin(a), newOrigin(b)];
@@ -36,7 +36,7 @@ export function isLatecomer(own: Standing, { historyId = "", branch }: Standing)
   return !origin.replaces.includes(historyId);
 }
 
-/** Whether a person has accepted the loss of `own` by making the branch of `leader`. */
+/** Whether an administrator discarded `own` by creating the branch of `leader`. */
 export function isReplaced(own: Standing, leader: Standing): boolean {
   const origin = leader.branch?.origin;
   if (origin === undefined || origin.cause === "alone" || newOrigin(own) !== undefined)
@@ -63,9 +63,9 @@ function isOneHistory(a: Standing, b: Standing): boolean {
   return mayInclude(a, b) && mayInclude(b, a);
 }
 
-/** Whether the branch of `one` can be that of a server whose name, if any, proves nothing. */
+/** Whether `other`, whose history id is missing or unsettled, could be on this branch. */
 function mayInclude({ branch, lastZxid }: Standing, other: Standing): boolean {
-  // Only a copy of the disk has what a single server has made.
+  // Only a copy of its disk can have a sole voter's history.
   if (branch?.isAlone === true) return other.lastZxid === lastZxid;
   return other.currentEpoch >= (branch?.origin?.epoch ?? 0);
 }

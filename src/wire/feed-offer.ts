@@ -19,7 +19,7 @@ export interface FeedOffer {
   readonly takesJoiners: boolean;
   readonly needsTls: boolean;
   readonly needsLogin: boolean;
-  /** What tells a standalone server from a copy of its disk; empty for a member. */
+  /** Distinguishes a standalone server from a copy of its disk; empty for a member. */
   readonly place: readonly string[];
 }
 

@@ -1,5 +1,5 @@
 /**
- * The packets with which a leader hands over to another server (decision 0007). They are not
+ * The quorum packets for leadership transfer (decision 0007). They are not
  * part of ZooKeeper's protocol, and their types are far from ZooKeeper's. A leader sends them only
  * to learners that have announced support for them. Learners do so in bytes after their
  * LearnerInfo, which ZooKeeper leaders ignore.

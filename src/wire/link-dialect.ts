@@ -1,7 +1,7 @@
 /**
  * The dialect of one quorum link. The replication core knows only runs. Two servers that both
  * announce it in their handshake send a run as one packet, with one ACK and one COMMIT. For all
- * others, such as ZooKeeper, a run is spelled out: each packet once for each transaction.
+ * others, such as ZooKeeper, a run is expanded into separate packets for each transaction.
  *
  * Packets of single transactions are understood in both dialects, and become runs of one.
  */
@@ -68,7 +68,7 @@ export class LinkDialect {
       if (this.#speaksRuns) return runPacket(type, readRun(zxid, data ?? Buffer.alloc(0)));
       throw new WireError(
         "unknown-type",
-        "Cannot take a run: the handshake has not agreed on runs",
+        "Cannot accept a transaction batch: batching was not negotiated",
       );
     }
     if (type === PacketType.leaderInfo) this.#agree(decodeLeaderInfo(data).takesRuns);
@@ -92,8 +92,8 @@ export function runPacket(type: PacketType, run: Run): LinkPacket {
 export function runIn(zxid: bigint, payload: Buffer | null): Run {
   const run = runOf(payload ?? Buffer.alloc(0));
   if (run.last === zxid) return run;
-  const problem = `it has ${formatHex(run.last)} inside`;
-  throw new WireError("bad-value", `Cannot take transaction ${formatHex(zxid)}: ${problem}`);
+  const problem = `its payload has zxid ${formatHex(run.last)}`;
+  throw new WireError("bad-value", `Invalid transaction ${formatHex(zxid)}: ${problem}`);
 }
 
 function spellOut(type: PacketType, run: Run): QuorumPacket[] {

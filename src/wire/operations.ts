@@ -7,7 +7,7 @@ import { JuteReader } from "./jute-reader.ts";
 import { JuteWriter, viewOf } from "./jute-writer.ts";
 import { openAcl, readAcl, writeAcl, type Acl, type Stat } from "./records.ts";
 
-/** A buffer up to this length is copied faster than it gets a DataView. */
+/** Up to this length, copying a buffer is faster than creating a DataView of it. */
 const COPIED_BYTES_MAX = 2048;
 /** A range that leaves more of its buffer unused is likely to be one of many in it. */
 const FRAMING_BYTES_MAX = 64;

@@ -78,7 +78,7 @@ export function isInSubtree(path: string, top: string): boolean {
 /** A getACL of a child with this name fails with `invalidAcl` if the parent is protected. */
 export const PROTECTION_PROBE = ".ensemble-protected";
 
-/** Whether a path belongs to the servers themselves. */
+/** Whether a path is in the reserved `/zookeeper` subtree. */
 export function isZooKeeperPath(path: string): boolean {
   return path === "/zookeeper" || path.startsWith("/zookeeper/");
 }

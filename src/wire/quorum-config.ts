@@ -123,7 +123,7 @@ export function parseQuorumConfig(text: string): QuorumConfig {
 export function parseGroup(value: string): bigint[] {
   return value.split(":").map((text) => {
     const sid = parseNumber(text.trim());
-    if (sid === undefined) throw new QuorumConfigError("server ids with ':' between them");
+    if (sid === undefined) throw new QuorumConfigError("server ids separated by ':'");
     return sid;
   });
 }
@@ -148,7 +148,7 @@ function checkGroups(
 ): Map<bigint, readonly bigint[]> {
   const grouped = new Set<bigint>();
   for (const sid of [...groups.values()].flat()) {
-    if (!servers.has(sid)) throw new QuorumConfigError("no server in a group but those listed");
+    if (!servers.has(sid)) throw new QuorumConfigError("only configured servers in a group");
     if (grouped.has(sid)) throw new QuorumConfigError(`server ${sid} in one group only`);
     grouped.add(sid);
   }

@@ -1,7 +1,4 @@
-/**
- * A write request that stays in its bytes. `requests.ts`, `multi.ts` and `keeper-ops.ts` have the
- * formats.
- */
+/** A write request, parsed in place. See `requests.ts`, `multi.ts` and `keeper-ops.ts`. */
 import type { JuteReader } from "./jute-reader.ts";
 import { KeeperOpCode } from "./keeper-ops.ts";
 import { isCreateOp, notInMulti } from "./multi.ts";

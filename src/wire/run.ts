@@ -1,5 +1,5 @@
 /**
- * Runs: consecutive transactions as the bytes that a plain log has for them. Replication proposes,
+ * A run is a batch of consecutive transactions, in plain log format. Replication proposes,
  * logs, acknowledges, commits and delivers whole runs (decision 0031).
  *
  * Invariants, which `readRun` checks in bytes from another server:
@@ -35,7 +35,7 @@ export interface Run {
   readonly bytes: Buffer;
 }
 
-/** Every server takes a packet with so much data, whatever its `jute.maxbuffer` is. */
+/** Every server accepts a packet of this size, whatever its `jute.maxbuffer` is. */
 export const RUN_BYTES_MAX = 64 * 1024;
 
 /** Offset of the zxid in a record. */
@@ -85,7 +85,7 @@ export function cutRun(run: Run, zxid: bigint): [upTo: Run | undefined, after: R
  */
 export function readRun(last: bigint, bytes: Buffer): Run {
   const refuse = (problem: string): WireError =>
-    new WireError("bad-value", `Cannot take the run up to ${formatHex(last)}: ${problem}`);
+    new WireError("bad-value", `Invalid transaction batch up to ${formatHex(last)}: ${problem}`);
   const epoch = zxidEpoch(last);
   const view = viewOf(bytes);
   let count = 0;
@@ -96,14 +96,14 @@ export function readRun(last: bigint, bytes: Buffer): Run {
     if (problem !== undefined) throw refuse(`the record at byte ${at} ${problem}`);
     const next = view.getUint32(at + ZXID_OFFSET + 4);
     if (view.getInt32(at + ZXID_OFFSET) !== epoch || (count > 0 && next !== counter + 1)) {
-      throw refuse(`${formatHex(longAt(bytes, at + ZXID_OFFSET))} is out of place`);
+      throw refuse(`${formatHex(longAt(bytes, at + ZXID_OFFSET))} is out of sequence`);
     }
     hasReconfig ||= isReconfigAt(bytes, at + RECORD_HEAD_BYTES);
     counter = next;
     count += 1;
   }
-  if (count === 0 || counter !== zxidCounter(last)) throw refuse("it does not end there");
-  if (count > 1 && hasReconfig) throw refuse("a reconfiguration is not alone");
+  if (count === 0 || counter !== zxidCounter(last)) throw refuse("its last zxid differs");
+  if (count > 1 && hasReconfig) throw refuse("a reconfiguration cannot be batched");
   if (count > 1 && bytes.length > RUN_BYTES_MAX) {
     throw refuse(`it has ${bytes.length} bytes, at most ${RUN_BYTES_MAX} are allowed`);
   }
@@ -113,7 +113,7 @@ export function readRun(last: bigint, bytes: Buffer): Run {
 function recordProblem(bytes: Buffer, view: DataView, at: number): string | undefined {
   const start = at + RECORD_HEAD_BYTES;
   const end = start > bytes.length ? start : payloadEnd(bytes, at);
-  if (end - start < PAYLOAD_BYTES_MIN || bytes[end] !== END_OF_RECORD) return "is not whole";
+  if (end - start < PAYLOAD_BYTES_MIN || bytes[end] !== END_OF_RECORD) return "is incomplete";
   const isRight = view.getInt32(at + 4) === signedAdler32(view, start, end);
   return isRight && view.getInt32(at) === 0 ? undefined : "has a wrong checksum";
 }

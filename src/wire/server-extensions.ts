@@ -29,7 +29,7 @@ export interface MemoryLimit {
 
 /** Facts that an Ensemble server sends about itself; ZooKeeper servers send none of them. */
 export interface ServerExtensions {
-  /** Whether the server supports the packets with which a leader hands over. @default false */
+  /** Whether the server supports leadership transfer. @default false */
   readonly knowsHandOver?: boolean;
   /** Whether the server accepts PROGRESS from learners that it synchronises. @default false */
   readonly takesProgress?: boolean;
@@ -46,7 +46,7 @@ export interface ServerExtensions {
   readonly wantsLog?: boolean;
   /** Identity of the history that the server sends to its learners. */
   readonly historyId?: string | undefined;
-  /** Sent by a learner: what tells it from other servers that had or will have its id. */
+  /** Sent by a learner: distinguishes it from other servers that had or will have its id. */
   readonly incarnation?: string | undefined;
   /** The incarnations that must never take part again. */
   readonly fenced?: readonly string[] | undefined;
@@ -194,7 +194,7 @@ export function readExtensions(reader: JuteReader): ServerExtensions {
 function readEnsembleId(reader: JuteReader): string {
   const ensembleId = reader.readString();
   if (ensembleId === null || !isEnsembleId(ensembleId)) {
-    throw new WireError("bad-value", "Cannot decode extensions: not an identity of an ensemble");
+    throw new WireError("bad-value", "Cannot decode extensions: invalid ensemble id");
   }
   return ensembleId;
 }
@@ -210,7 +210,7 @@ function readFenced(reader: JuteReader): string[] {
 function readFrameLimit(reader: JuteReader): number {
   const bytes = reader.readInt();
   if (bytes > 0) return bytes;
-  throw new WireError("bad-value", `Cannot decode extensions: requests of at most ${bytes} bytes`);
+  throw new WireError("bad-value", `Cannot decode extensions: invalid request limit ${bytes}`);
 }
 
 function writePairs(writer: JuteWriter, pairs: readonly (readonly [bigint, number])[]): void {
@@ -231,7 +231,7 @@ function readPairs(reader: JuteReader): [bigint, number][] {
 function readMemoryLimits(reader: JuteReader): MemoryLimit[] {
   return readPairs(reader).map(([sid, mib]) => {
     if (mib > 0) return { sid, mib };
-    throw new WireError("bad-value", `Cannot decode extensions: ${mib} MiB of memory`);
+    throw new WireError("bad-value", `Cannot decode extensions: invalid memory limit ${mib} MiB`);
   });
 }
 

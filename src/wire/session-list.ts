@@ -88,7 +88,7 @@ export function matchesFilter(
   return [id, address ?? "", ...(identities ?? [])].some(has) || paths().some(has);
 }
 
-/** Returns a text that is unique, and sorts as the session does. High figures come first. */
+/** Returns the session's unique sort key. High values come first. */
 function rankOf(session: ListedSession, order: SessionOrder): string {
   return `${keyOf(session, order)} ${session.id.slice(2).padStart(16, "0")}`;
 }

@@ -75,7 +75,7 @@ export function* lendSnapshotBody(
     writer.rewind(0);
     return chunk;
   };
-  // Their number comes first, so all sessions are encoded in one step. Their bytes leave in many.
+  // The count comes first, so all sessions are encoded in one step, then yielded in chunks.
   const sessions = source.globalSessions ?? source.sessions();
   writer.writeInt("size" in sessions ? sessions.size : sessions.length);
   for (const [sessionId, timeoutMs] of sessions) {

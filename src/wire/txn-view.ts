@@ -1,4 +1,4 @@
-/** A transaction that stays in its bytes. `txn.ts` has the format. */
+/** A transaction, parsed in place. `txn.ts` has the format. */
 import { JuteReader } from "./jute-reader.ts";
 import { Operations, type Operation } from "./operations.ts";
 import { OpCode } from "./protocol.ts";

@@ -33,18 +33,16 @@ export interface VolumeRecord {
    * until a leader has named the history.
    */
   readonly historyId?: string | undefined;
-  /** Absent if `historyId` keeps nobody out: up to 0.2.0, and under ZooKeeper leaders. */
+  /** Absent if `historyId` is not enforced: up to 0.2.0, and under ZooKeeper leaders. */
   readonly branch?: Branch | undefined;
-  /**
-   * A transaction on the disk that is committed, as are all before it. It is saved now and then.
-   */
+  /** A committed transaction on the disk, as are all before it. Saved periodically. */
   readonly committedZxid?: bigint | undefined;
   /**
    * From this transaction on, the digests in the log were wrong already when they were applied. So
    * they are no sign of a deleted log.
    */
   readonly wrongDigestZxid?: bigint | undefined;
-  /** Whether a person has accepted the loss of this history, if a leader has another. */
+  /** Whether an administrator allowed a leader's diverged history to replace this one. */
   readonly givesWay?: boolean | undefined;
   /** The incarnations that must never take part again, oldest first; absent if none. */
   readonly fenced?: readonly string[] | undefined;
@@ -81,7 +79,7 @@ export function parseVolumeRecord(text: string): VolumeRecord {
   const isHistoryId = historyId === undefined || isEnsembleId(historyId);
   const isFenced = fenced === undefined || areIncarnations(fenced);
   if (version !== 1 || !isId || !areFlags || !isHistoryId || !isFenced) {
-    throw new WireError("bad-value", "Cannot decode volume record: expected one of version 1");
+    throw new WireError("bad-value", "Cannot decode volume record: expected version 1");
   }
   return {
     ensembleId,

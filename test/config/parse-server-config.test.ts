@@ -226,7 +226,7 @@ describe("parseServerConfig() of a standalone server", () => {
     ],
     [
       "dataDir=/d\ngroup.1=1:x",
-      "zoo.cfg:2: group.1: expected server ids with ':' between them, found '1:x'",
+      "zoo.cfg:2: group.1: expected server ids separated by ':', found '1:x'",
     ],
     ["dataDir=/d\nstandaloneEnabled=false", /server\.N: expected at least one participant/u],
     ["dataDir=/d\nserver.1=a:1:2:observer", /at least two participants beside observers/u],

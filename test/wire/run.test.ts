@@ -62,11 +62,15 @@ test("a run with any bit changed or any end missing is refused", () => {
 });
 
 test.each([
-  ["a gap", [payloadAt(z(1, 1)), payloadAt(z(1, 3))], "0x100000003 is out of place"],
-  ["a repeat", [payloadAt(z(1, 3)), payloadAt(z(1, 3))], "0x100000003 is out of place"],
-  ["two epochs", [payloadAt(z(0, 2)), payloadAt(z(1, 3))], "0x2 is out of place"],
-  ["another end", [payloadAt(z(1, 3)), payloadAt(z(1, 4))], "it does not end there"],
-  ["a reconfiguration", [payloadAt(z(1, 2)), reconfigEntry(z(1, 3), "").payload], "not alone"],
+  ["a gap", [payloadAt(z(1, 1)), payloadAt(z(1, 3))], "0x100000003 is out of sequence"],
+  ["a repeat", [payloadAt(z(1, 3)), payloadAt(z(1, 3))], "0x100000003 is out of sequence"],
+  ["two epochs", [payloadAt(z(0, 2)), payloadAt(z(1, 3))], "0x2 is out of sequence"],
+  ["another end", [payloadAt(z(1, 3)), payloadAt(z(1, 4))], "its last zxid differs"],
+  [
+    "a reconfiguration",
+    [payloadAt(z(1, 2)), reconfigEntry(z(1, 3), "").payload],
+    "cannot be batched",
+  ],
   ["too many bytes", [payloadAt(z(1, 2), RUN_BYTES_MAX), payloadAt(z(1, 3))], "at most 65536"],
 ])("a run of several records with %s is refused", (_what, payloads, message) => {
   expect(() => readRun(z(1, 3), recordsOf(...payloads))).toThrow(message);
@@ -111,7 +115,7 @@ test.each([
   expect(spelled(leader, "commit")).toBe("commit 1, commit 2");
   expect(spelled(leader, "informRun")).toBe("inform 1, inform 2");
   expect(spelled(leader, "diffRun")).toBe("proposal 1, commit 1, proposal 2, commit 2");
-  expect(() => learner.read(runPacket(PacketType.proposeRun, runAt(1n)))).toThrow("not agreed");
+  expect(() => learner.read(runPacket(PacketType.proposeRun, runAt(1n)))).toThrow("not negotiated");
 });
 
 test("the longest transaction that fits into a PROPOSAL fits into a run, and no longer one", () => {

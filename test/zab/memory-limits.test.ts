@@ -40,5 +40,5 @@ test("a new leader believes a voter about a third, unless that one has spoken fo
 });
 
 test("a limit of no memory is malformed", () => {
-  expect(() => decodeLeaderInfo(encodeLeaderInfo(of(1n, 0)))).toThrow("0 MiB of memory");
+  expect(() => decodeLeaderInfo(encodeLeaderInfo(of(1n, 0)))).toThrow("memory limit 0 MiB");
 });

@@ -62,12 +62,12 @@ function grantedPerms(acl: readonly Acl[], ids: readonly Id[]): number {
   return perms;
 }
 
-/** Whether an identity matches only the entries that have its very text. */
+/** Whether an identity matches entries only by exact comparison. */
 function isExact({ scheme, id }: Id): boolean {
   return scheme !== "ip" && scheme !== "world" && !(scheme === "sasl" && id === "super");
 }
 
-/** Returns an ACL as those see it who may not administer its node. */
+/** Masks the password hashes, for clients without the admin permission. */
 export function withoutHashes(acl: readonly Acl[]): readonly Acl[] {
   return acl.map(({ perms, id }) => ({
     perms,
@@ -124,7 +124,7 @@ export function fixAcl(
 
 /**
  * Returns the identities that `auth` stands for. The URIs of a certificate take the place of its
- * subject, which an authority may give to all workloads alike.
+ * subject, which may be the same for all workloads of a CA.
  */
 function ownIds(authInfo: readonly Id[], schemes: ReadonlySet<string>): Id[] {
   const own = authInfo.filter(

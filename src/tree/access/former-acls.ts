@@ -1,7 +1,7 @@
 /**
- * The ACLs that nodes have had before their ACL was set or they were deleted. They tell who could
- * read a change when it was made. The memory is bounded: of older entries only the ACL is kept, for
- * each subtree of the root, and in the end nothing.
+ * The ACLs that nodes had before a setACL or deletion, to decide who could read a past change.
+ * Memory is bounded: older entries are reduced to a set of ACLs per top-level subtree, and
+ * eventually dropped.
  */
 import { Fifo, assertDefined } from "../../base/index.ts";
 import type { Acl } from "../../wire/index.ts";
@@ -111,7 +111,7 @@ function topOf(path: string): string {
   return end < 0 ? path : path.slice(0, end);
 }
 
-/** Returns the index of the first entry that passes a test which all later ones pass, too. */
+/** Binary search for the first entry that satisfies a monotonic predicate. */
 function firstWith(entries: readonly FormerAcl[], passes: (entry: FormerAcl) => boolean): number {
   let [low, high] = [0, entries.length];
   while (low < high) {

@@ -28,13 +28,13 @@ export class ClosedNodes {
   #unreadable = 0;
   #unwritable = 0;
 
-  /** Counts a node with these public permissions in or out. */
+  /** Adds or subtracts a node with these public permissions. */
   add(perms: number, count: 1 | -1): void {
     if ((perms & Perms.read) === 0) this.#unreadable += count;
     if ((perms & CHANGES) === 0) this.#unwritable += count;
   }
 
-  /** Returns the others among `nodeCount` nodes, given the public permissions of two of them. */
+  /** Returns the open nodes among `nodeCount`, given the root's and config's public permissions. */
   others(nodeCount: number, rootPerms: number, configPerms: number): OpenNodes {
     return {
       readable: nodeCount - this.#unreadable - Number((configPerms & Perms.read) !== 0),

@@ -1,6 +1,6 @@
 /**
- * The ACLs that a tree has had and has no more. With those that it has, they tell who could read
- * all transactions after a zxid. The memory is bounded, so it may not reach back far enough.
+ * ACLs that are no longer in use. Together with the current ones, they determine who could read all
+ * transactions after a zxid. Memory is bounded, so old entries are evicted.
  */
 import type { Acl } from "../../wire/index.ts";
 
@@ -34,7 +34,7 @@ export class PastAcls {
     this.#unstamped.add(entry);
     this.#keyCharacters += key.length;
     if (!this.#isOverfull) return;
-    // Half goes at once, because a Map finds its first entry slowly after many deletions.
+    // Evict half at once, because a Map finds its first entry slowly after many deletions.
     for (const [oldest, { untilZxid }] of this.#entries) {
       this.#remove(oldest);
       if (untilZxid === null) this.#knownAfter = null;

@@ -1,7 +1,7 @@
 /**
- * The counter of a node's children: the stored `cversion`, which numbers sequential nodes. It has
- * 32 bits with a sign, and stays at its highest value (ZooKeeper 3.9 `DataTree.createNode`). Only
- * files of ZooKeeper 3.5 and earlier have counters that went on into the negative numbers.
+ * A node's child counter: the stored `cversion`, which numbers sequential nodes. It is a signed
+ * 32-bit integer that saturates at its maximum (ZooKeeper 3.9 `DataTree.createNode`). Only files of
+ * ZooKeeper 3.5 and earlier have counters that wrapped to negative values.
  */
 import type { Stat } from "../../wire/index.ts";
 

@@ -18,7 +18,7 @@ interface OwnedNodes {
   pathBytes: number;
 }
 
-/** Nodes, indexed by how the nodes end. */
+/** Indexes ephemeral, container and TTL nodes. */
 export class EphemeralIndex {
   readonly #bySession = new Map<bigint, OwnedNodes>();
   readonly #reapable = new Set<string>();

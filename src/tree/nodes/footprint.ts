@@ -1,6 +1,6 @@
 /**
- * What the parts of a tree count as in memory, in bytes. They are computed and not measured, so
- * a deletion lowers the sum at once.
+ * Memory estimates for the parts of a tree, in bytes. They are computed, not measured, so a
+ * deletion lowers the total at once.
  */
 import type { Acl } from "../../wire/index.ts";
 

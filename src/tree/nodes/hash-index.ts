@@ -1,7 +1,7 @@
 /**
  * Finds rows by the hash of their key. A `Map` holds at most 2^24 entries, and stops the thread
  * while it grows. This index has 256 shards outside the heap, each of which grows by itself. A
- * small index has only one, so that it stays in the processor's cache.
+ * small index has only one, so that it stays in the CPU cache.
  *
  * A shard is an array of pairs: a hash, and a row or `NO_ROW`. Invariant (linear probing): no empty
  * pair lies between an entry and its home, the pair that its hash points to.
@@ -57,7 +57,7 @@ export class HashIndex<Key> {
   }
 
   /**
-   * Brings the homes of these pairs of hash and row into the processor's cache. No branch depends
+   * Brings the homes of these pairs of hash and row into the CPU cache. No branch depends
    * on what is read, so the reads overlap.
    */
   prefetch(entries: readonly number[]): void {

@@ -30,7 +30,7 @@ export const Field = {
 } as const;
 export type Field = (typeof Field)[keyof typeof Field];
 
-/** Offsets of the fields that only parents need. Most nodes are none. */
+/** Offsets of the fields that only parents need. Most nodes are leaves. */
 export const Family = {
   childCount: 0,
   /** Bytes that the children's names take as string fields. */

@@ -1,7 +1,7 @@
 /**
  * The nodes of the tree and the four operations that change them. Every operation is total and
  * idempotent, because servers replay the log over a fuzzy snapshot (ZooKeeper 3.9 `DataTree`).
- * During a replay, nodes may already exist, be gone, or come from a later moment than the
+ * During a replay, nodes may already exist, be gone, or be newer than the
  * transaction. After a replay of the whole log, the store equals the one that wrote the snapshot.
  * The store checks nothing: the leader did that when it prepared the transaction.
  *
@@ -29,7 +29,7 @@ export interface TreeListener {
    * without READ in it must not be notified.
    */
   changed(type: EventType, path: string, zxid: bigint, acl: readonly Acl[]): void;
-  /** False if no change of this type matters at present, which saves its path a string. */
+  /** False if nobody needs this event type, which avoids decoding the path. */
   wants?(type: EventType): boolean;
 }
 
@@ -72,7 +72,7 @@ export class NodeStore {
 
   /**
    * Creates a node and returns it, or a code: `noNode` if the parent is missing, `nodeExists` if
-   * replay finds a node from a later moment. That node stays in place and gets the ACL.
+   * replay finds a node from a later transaction. That node stays in place and gets the ACL.
    */
   create(path: PathKey, op: Operation, ephemeralOwner: bigint, stamp: ChangeStamp): ZNode | number {
     const parentPath = this.#parentPath.setParentOf(path);
@@ -168,7 +168,7 @@ export class NodeStore {
 
   /**
    * Updates the parent's stat for a new child. A replayed creation that is older than the stat
-   * changes nothing, and neither does a creation at the counter's end.
+   * changes nothing, and neither does one after the counter has saturated.
    */
   #countCreation(parent: ZNode, parentCVersion: number, stamp: ChangeStamp): void {
     const before = parent.cversion;
@@ -190,7 +190,7 @@ export class NodeStore {
     this.#noteFormerAcl(path, isOfItsTime ? node : undefined, stamp.zxid + 1n, true);
   }
 
-  /** @param node undefined if replay finds none, or one from a later moment. */
+  /** @param node undefined if replay finds none, or one from a later transaction. */
   #noteFormerAcl(key: PathKey, node: ZNode | undefined, untilZxid: bigint, isLast: boolean): void {
     const { formerAcls } = this;
     const path = key.text;
@@ -207,7 +207,7 @@ export class NodeStore {
 
   /**
    * Removes everything below a node. Only replay deletes a node that still has children. They come
-   * from a later moment, and the log will create them again. If they stayed, no parent would ever
+   * from a later transaction, and the log will create them again. If they stayed, no parent would
    * list them.
    */
   #removeBelow(path: string): void {

@@ -93,8 +93,8 @@ export class NodeTable {
   }
 
   /**
-   * Indexes the loaded nodes together, so that their waits for memory overlap. Returns a path that
-   * was taken already; the table is of no use then.
+   * Indexes the loaded nodes in a batch, so that their cache misses overlap. Returns a duplicate
+   * path, if any; the table must then be discarded.
    */
   indexLoaded(): string | undefined {
     const loaded = this.#loaded;

@@ -1,9 +1,9 @@
 /**
- * Makes the pages for the records of one tree. The C allocator keeps small buffers that were freed,
- * in pieces that longer values cannot use. So pages are cut from chunks, which it maps and unmaps
- * as a whole. Only the part of a chunk that was written to takes memory.
+ * Allocates the pages for a tree's records. Small buffers would fragment the C heap, so pages are
+ * cut from chunks that are mapped and unmapped as a whole. Only the written part of a chunk is
+ * resident.
  *
- * Pages move, so that freed memory serves a page of any length, or goes back to the system.
+ * Chunks are compacted, so that freed memory can hold a page of any size or return to the OS.
  */
 const MIB = 1024 * 1024;
 
@@ -11,7 +11,7 @@ const MIB = 1024 * 1024;
 export const MAPPED_BYTES = 32 * MIB;
 /** Less is not worth a mapping, nor the work of giving it back. */
 export const SMALL_BYTES = 4 * MIB;
-/** With fewer bytes in its gaps, a chunk is not worth moving pages. */
+/** A chunk with fewer bytes in gaps is not worth compacting. */
 const GAPS_BYTES_MIN = MIB;
 
 interface Chunk {

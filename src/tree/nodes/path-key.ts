@@ -1,9 +1,9 @@
 /**
- * A path as UTF-8 bytes, the form in which the tree stores and finds it. One key serves many paths
- * in turn, so a search allocates nothing.
+ * A path as UTF-8 bytes, the form in which the tree stores and finds it. Keys are reused, so a
+ * lookup allocates nothing.
  *
- * Clients choose paths, and could choose many with one hash. So the hash has a secret, and the
- * rounds of HalfSipHash-1-3. Nothing but speed depends on the hashes.
+ * The hash is keyed and uses the rounds of HalfSipHash-1-3, to resist hash flooding by clients.
+ * Hashes affect only performance.
  */
 import { decodeString, type JuteWriter } from "../../wire/index.ts";
 import { CRC32_INITIAL, crc32UpdateView } from "../crc32.ts";

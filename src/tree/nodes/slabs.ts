@@ -45,7 +45,7 @@ export class Slab {
     return this.#pages.length * this.#slotsPerPage * this.#slotBytes;
   }
 
-  /** Hands out a slot, whose content is undefined. */
+  /** Allocates a slot, whose content is undefined. */
   take(owner: number): number {
     const slot = this.#count;
     if (slot === this.#pages.length * this.#slotsPerPage) {
@@ -56,7 +56,7 @@ export class Slab {
     return slot;
   }
 
-  /** Takes back a slot. Returns the owner of the record that has moved into it, or `NO_ROW`. */
+  /** Frees a slot. Returns the owner of the record that has moved into it, or `NO_ROW`. */
   giveBack(slot: number): number {
     const last = --this.#count;
     const owner = slot === last ? NO_ROW : this.#move(last, slot);

@@ -39,7 +39,7 @@ export class StatPages {
     this.#rowBytes = rowBytes;
   }
 
-  /** Hands out a row and returns its number. The content of the row is undefined. */
+  /** Allocates a row and returns its number. Its content is undefined. */
   take(): number {
     for (; ; this.#open++) {
       const block = this.#blocks[this.#open] ?? this.#addBlock();
@@ -53,7 +53,7 @@ export class StatPages {
     }
   }
 
-  /** Takes back a row, and overwrites its first four bytes. All of it may become zeros. */
+  /** Frees a row, and overwrites its first four bytes. The whole row may be zeroed. */
   giveBack(row: number): void {
     let index = this.#blocks.length - 1;
     while (this.#blocks[index]!.firstRow > row) index -= 1;

@@ -78,7 +78,7 @@ export class ZNode extends StatRow {
     return this.children.map(({ path }) => path);
   }
 
-  /** How the node ends. */
+  /** Persistent, ephemeral, container or TTL. */
   get kind(): NodeKind {
     return nodeKind(this.ephemeralOwner, this.table.memory.reads353);
   }

@@ -45,7 +45,7 @@ const LENGTH_BYTES = 4;
 /** Version for clients that do not know feature flags: filtered lists and multiRead. */
 const API_VERSION = "2";
 
-/** The abilities of the ensemble that the nodes tell. */
+/** The capabilities that the `/keeper` nodes advertise. */
 export interface KeeperOptions {
   /** The longest request. @default the default of `jute.maxbuffer` */
   readonly requestBytesMax?: number;
@@ -78,9 +78,9 @@ export function keeperNodes(options: KeeperOptions): NodeTable {
 export interface KeeperReading {
   readonly tree: DataTree;
   readonly room: ReplyRoom;
-  /** Told how many nodes the read looks at. */
+  /** Called with the number of nodes scanned. */
   searched(nodeCount: number): void;
-  /** Told of a listing that is answered, with its bytes. */
+  /** Called with the size of each successful listing. */
   listed(path: string, bytes: number): void;
   mayRead(node: ZNode, perms: number): boolean;
   /** Sets a watch on the children of an existing node; false if the client has too many. */

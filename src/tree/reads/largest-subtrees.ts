@@ -25,7 +25,7 @@ interface Visit {
 
 const NODES_PER_STEP = 4096;
 const SUBTREES_MAX = 3;
-/** A subtree is named by a part of it that has at least this share. */
+/** A descendant with at least this share of a subtree is reported instead of it. */
 const MAIN_SHARE = 0.8;
 
 /**

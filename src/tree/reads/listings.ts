@@ -1,8 +1,7 @@
 /**
- * Encodes the names of a node's children for replies. Short lists are encoded each time. Longer
- * ones are cached until a child comes or goes. The longest are encoded piece by piece while the
- * tree changes, and still show the moment at which they were opened: a child that is deleted before
- * its turn leaves its name behind.
+ * Encodes child lists for replies. Short lists are encoded each time. Longer ones are cached until
+ * a child is added or removed. The longest are streamed while the tree changes, and still show the
+ * state at their start: a child that is deleted before its turn has its name written first.
  */
 import { JuteWriter } from "../../wire/index.ts";
 import { ChildCursor } from "../nodes/child-cursor.ts";

@@ -42,7 +42,7 @@ export interface ReadContext {
   replyRest?: ReplyRest | null;
   /** Most bytes of a reply that is made of many nodes. @default no limit */
   readonly replyBytesMax?: number;
-  /** Told how many nodes a read has looked at, if its reply may not show that work. */
+  /** Called with the number of nodes scanned, if the reply size may not reflect that work. */
   searched?(nodeCount: number): void;
 }
 
@@ -61,7 +61,7 @@ export interface ReadOptions extends KeeperOptions {
 /** The client's identities, and its watcher; null if the read must not set watches. */
 interface Reading extends Omit<ReadContext, "sessionId" | "watcher"> {
   readonly watcher: Watcher | null;
-  /** The room of the multiRead that the read is a part of. */
+  /** The reply budget of the enclosing multiRead. */
   readonly room?: ReplyRoom;
 }
 
@@ -73,7 +73,7 @@ const noAcl: readonly Acl[] = [];
 /** Serves reads from one server's tree and sets watches in its table. */
 export class ReadService {
   readonly forecast: ReplyForecast;
-  /** The features that ClickHouse clients are told; undefined if none are served. */
+  /** The features advertised to ClickHouse clients; undefined if disabled. */
   keeperOffer: KeeperOptions | undefined;
   readonly #tree: DataTree;
   readonly #watches: WatchTable;
@@ -174,7 +174,7 @@ export class ReadService {
         tell(EventType.nodeChildrenChanged, path, node);
       else this.#watches.addChild(path, watcher);
     }
-    // Persistent watches do not fire for missed changes: their owners know that they were away.
+    // Persistent watches do not fire for missed changes: their owners know that they reconnected.
     for (const path of watches.persistentWatches) this.#watches.addPersistent(path, watcher);
     for (const path of watches.persistentRecursiveWatches)
       this.#watches.addRecursive(path, watcher);

@@ -1,7 +1,7 @@
 /**
- * What a read may grow into. A multiRead can name one large node many times, and ClickHouse
- * Keeper's listings can hold the data of a whole folder. Such replies are checked while they are
- * built. Any other reply is no longer than one transaction, or is sent in pieces.
+ * Limits reply sizes. A multiRead can name one large node many times, and a ClickHouse Keeper
+ * listing can include the data of all children. Such replies are checked while they are built. Any
+ * other reply is no longer than one transaction, or is streamed.
  */
 import { JuteReader, KeeperOpCode, OpCode, WireError, type JuteWriter } from "../../wire/index.ts";
 import type { DataTree } from "../data-tree.ts";
@@ -11,10 +11,10 @@ import { idBytes } from "../writes/txn-size.ts";
 /** A reply would be longer than its limit. */
 export class ReplyLimitError extends Error {}
 
-/** The room that is left for one reply. */
+/** The remaining byte budget of one reply. */
 export class ReplyRoom {
   readonly #writer: JuteWriter;
-  /** The writer's length at which the room is used up. */
+  /** The writer length at which the budget is exhausted. */
   #end: number;
 
   constructor(writer: JuteWriter, bytesMax = Infinity) {
@@ -27,20 +27,20 @@ export class ReplyRoom {
     if (this.#writer.length + bytes > this.#end) throw new ReplyLimitError();
   }
 
-  /** Takes a byte for each node that a filter looks at, so that the limit also bounds that work. */
+  /** Charges one byte per scanned node, so that the limit also bounds filtering work. */
   search(nodeCount: number): void {
     this.#end -= nodeCount;
     this.need(0);
   }
 }
 
-/** The client that a forecast is for. */
+/** The client that sends the read. */
 interface Asker {
   readonly sessionId: bigint;
   readonly identity: { readonly bytes: number };
 }
 
-/** Tells how long the reply to a read will be, apart from its fixed fields. */
+/** Estimates the size of a read's reply, without its fixed fields. */
 export class ReplyForecast {
   readonly #tree: DataTree;
   readonly #reader = new JuteReader();

@@ -154,7 +154,7 @@ export class Limits {
 
 /**
  * Returns the limit that is exceeded, or null. A hard limit replaces the soft one. A request that
- * changes nothing passes, and so does every request if the quota has no usage figures.
+ * changes nothing passes, and so does every request if the quota has no usage data.
  */
 function excessOf(
   unit: "count" | "bytes",

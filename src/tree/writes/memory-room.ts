@@ -17,7 +17,7 @@ import { PathKey } from "../nodes/path-key.ts";
 export interface MemoryRoomOptions {
   /** The most that the footprint may grow to; it may change at any time. */
   readonly footprintBytesMax: number;
-  /** The part of that which sessions and watches take. They never keep out a small change. */
+  /** The part used by sessions and watches. It never blocks a small change. */
   readonly clientBytes?: number;
   /** Called for each refused request, with the first path that it would have grown. */
   refused(path: string, growthBytes: number): void;

@@ -58,7 +58,7 @@ export function nextConfig(
 /** Returns the servers of a configuration without those that leave and with those that join. */
 function changed(request: ReconfigRequest, current: QuorumConfig): Iterable<ServerSpec> {
   if (current.groups.size > 0) {
-    throw new QuorumConfigError("all members at once, because the quorums are hierarchical");
+    throw new QuorumConfigError("the full member list, because the quorums are hierarchical");
   }
   const servers = new Map(current.servers);
   for (const sid of listOf(request.leaving)) servers.delete(parseNumberedKey(`server.${sid}`));
@@ -94,7 +94,7 @@ function checkEndpoints(servers: Iterable<ServerSpec>): void {
   };
   for (const { addresses, clientAddress, secureClientAddress } of servers) {
     // Members have one address each; only ZooKeeper supports `multiAddress.enabled`.
-    if (addresses.length > 1) throw new QuorumConfigError("one address of each server");
+    if (addresses.length > 1) throw new QuorumConfigError("one address per server");
     for (const { host, quorumPort, electionPort } of addresses) {
       use(host, quorumPort);
       use(host, electionPort);

@@ -68,7 +68,7 @@ export class PendingChanges {
   countCreation(parent: PendingNode, parentCVersion: number, zxid: bigint): void {
     const above = this.#change(parent, zxid);
     above.childCount += 1;
-    // As in the tree, a creation at the counter's end leaves the parent's stat alone.
+    // As in the tree, a creation leaves the parent's stat alone once the counter is saturated.
     if (parentCVersion <= above.cversion) return;
     above.cversion = parentCVersion;
     above.pzxid = zxid;

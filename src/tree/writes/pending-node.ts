@@ -4,7 +4,7 @@ import { visibleOwner } from "../nodes/node-kind.ts";
 import type { PathKey } from "../nodes/path-key.ts";
 import { StatRow } from "../nodes/stat-row.ts";
 
-/** `PendingChanges` uses each record again and again, so do not keep one. */
+/** `PendingChanges` reuses records, so do not keep a reference. */
 export class PendingNode extends StatRow {
   /** `NO_ROW` for the copy of a node that no pending transaction changes. */
   readonly row: number;

@@ -152,7 +152,7 @@ export class PendingRecords implements KeyedRows<PathKey> {
     this.#freeRow = NO_ROW;
   }
 
-  /** Moves the paths of the queue to the start of a memory that they fill at most by half. */
+  /** Compacts the queued paths to the start of a buffer that is then at most half full. */
   #makeRoom(moreBytes: number): void {
     const first = this.#byRow[this.#firstRow];
     const from = first?.pathAt ?? this.#pathsEnd;

@@ -5,7 +5,7 @@
  * all servers record the same outcome. The caller checks sessions, and who may send internal
  * operations (createSession, deleteContainer); if one of these checks fails, it calls `refuse`.
  *
- * A request is read where it lies, and its transaction is written as bytes at once.
+ * A request is parsed in place, and its transaction is encoded directly.
  */
 import { ErrorCode, JuteReader, OpCode, RequestView, WireError } from "../../wire/index.ts";
 import { encodeData, formatQuorumConfig, isCreateOp, isKeeperWrite } from "../../wire/index.ts";

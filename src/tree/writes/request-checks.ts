@@ -1,12 +1,9 @@
-/**
- * The checks of a request's paths and versions that need no tree. A look at the bytes settles most
- * paths; the rules themselves are about text.
- */
+/** Path and version checks that need no tree. Most paths are validated without decoding them. */
 import { isPermanent, isValidPath } from "../../wire/index.ts";
 import type { PathKey } from "../nodes/path-key.ts";
 
 const zooKeeperFolder = Buffer.from("/zookeeper");
-/** ClickHouse Keeper's own folder, whose content clients cannot change. */
+/** ClickHouse Keeper's system subtree, which clients cannot change. */
 const keeperFolder = Buffer.from("/keeper");
 
 /** Whether a path passes a first, coarse check; it may still be invalid. */
@@ -22,7 +19,7 @@ export function isPermanentKey(path: PathKey): boolean {
   return (path.isRoot || path.isWithin(zooKeeperFolder)) && isPermanent(path.text);
 }
 
-/** Whether `path` belongs to the folder in which the server describes itself. */
+/** Whether `path` is at or below `/keeper`. */
 export function isKeeperKey(path: PathKey): boolean {
   return path.isAbsolute && path.isWithin(keeperFolder);
 }
