@@ -1,4 +1,4 @@
-/** What the client accepts as options and as other arguments that have parts. */
+/** Validation rules for the client's options and structured arguments. */
 import { isRecord, messageOf } from "../base/index.ts";
 import { CreateMode, Perms } from "../wire/index.ts";
 import { checkArgument, is, type Rule, type Rules } from "./arguments.ts";
@@ -75,9 +75,9 @@ const isOp = chosenBy("type", {
 export const isOps = is.listOf(isOp);
 
 const isLines = is.listOf(is.text);
-// Ids that are not a server's are for the leader to refuse.
-const isServerId = is.where("a server's id", (id) => /^-?\d+$/u.test(String(id)));
-const isAbsent = is.where("nothing beside 'members'", () => false);
+// The leader validates the ids themselves.
+const isServerId = is.where("a server id", (id) => /^-?\d+$/u.test(String(id)));
+const isAbsent = is.where("no value when 'members' is set", () => false);
 const isReplacement = is.fields({ members: isLines, add: isAbsent, remove: isAbsent }, ["members"]);
 const isAmendment = is.fields({ add: isLines, remove: is.listOf(isServerId) });
 
@@ -146,7 +146,7 @@ export function checkWrite(action: string, path: unknown, data: unknown): void {
   if (!ArrayBuffer.isView(data)) checkArgument(action, "data", data, is.data);
 }
 
-/** Tells apart the last arguments of a call whose options may take the place of its version. */
+/** Resolves the overload in which the options are passed instead of the version. */
 export function versionAndOptions(
   action: string,
   version: number | Options.RequestOptions,
@@ -164,7 +164,7 @@ function atLeast(min: number): Rule {
   return is.where(`a number of at least ${min}`, fits);
 }
 
-/** An object with all of these parts. It may have others, because none can be a misspelt one. */
+/** All fields are required, so an extra field cannot be a typo and is allowed. */
 function having(rules: Readonly<Record<string, Rule>>): Rule {
   const parts = Object.entries(rules);
   return (value, name) => {

@@ -1,12 +1,12 @@
 /**
- * Checks of the arguments of public calls, for what the compiler cannot see: plain JavaScript, and
- * values from files or the environment. A refusal is a `badArguments` that names the argument.
+ * Runtime validation of public arguments, for plain JavaScript and for values from files or the
+ * environment. A failure is a `badArguments` error that names the argument.
  */
 import { isRecord, nearestName } from "../base/index.ts";
 import { pathProblem } from "../wire/index.ts";
 import { WARNING_TYPE, ZkError } from "./zk-error.ts";
 
-/** Returns a sentence on what is wrong with the argument `name`; undefined if it is right. */
+/** Returns what is wrong with the argument `name`, or undefined if it is valid. */
 export type Rule = (value: unknown, name: string) => string | undefined;
 
 /** A rule for each key of `T`, so that the compiler notices a key without one. */
@@ -17,7 +17,7 @@ const INT_MAX = 2 ** 31 - 1;
 const SHOWN_LENGTH_MAX = 60;
 const WARNINGS_MAX = 100;
 
-/** Options of other calls and of other libraries, in lower case. Their effect would be missed. */
+/** Options of other calls and libraries, in lower case. Ignoring one would hide a bug. */
 const foreignOptions: ReadonlySet<string> = new Set(
   [
     "abortsignal chroot container createmode createparents ephemeral flags makepath parents",
@@ -51,7 +51,7 @@ export function checkOptions<T extends object>(
   path?: string,
 ): void {
   if (options === undefined) return;
-  // A signal in the place of `{ signal }` has no keys of its own that would be refused.
+  // A bare signal passed instead of `{ signal }` has no own keys, so it needs its own check.
   const reason =
     isRecord(options) && !isSignal(options)
       ? fieldProblem(options, rules, "")
@@ -63,13 +63,13 @@ export function checkOptions<T extends object>(
 export const is = {
   anything: ((): undefined => undefined) as Rule,
   text: where("a string", (value) => typeof value === "string"),
-  filledText: where("a string that is not empty", (value) => typeof value === "string" && !!value),
+  filledText: where("a non-empty string", (value) => typeof value === "string" && !!value),
   boolean: where("true or false", (value) => typeof value === "boolean"),
   bigint: where("a bigint, such as 1n", (value) => typeof value === "bigint"),
   function: ofKind("a function", (value) => typeof value === "function"),
   object: ofKind("an object", isRecord),
   signal: ofKind("an AbortSignal", isSignal),
-  /** A string that no message shows. */
+  /** A string that never appears in messages. */
   secret: ofKind("a string", (value) => typeof value === "string"),
   bytes: ofKind("a string or a Uint8Array", isBytes),
   /** The data of a node. */
@@ -77,7 +77,7 @@ export const is = {
   /** The path of a node. */
   path: validText("a path", pathProblem),
   /** One segment of a path. */
-  name: validText("the name of one node", nameProblem),
+  name: validText("a znode name", nameProblem),
   integer,
   milliseconds,
   oneOf,
@@ -91,7 +91,7 @@ export const is = {
 function integer(min: number, max = Number.MAX_SAFE_INTEGER): Rule {
   const range = max === Number.MAX_SAFE_INTEGER ? `of at least ${min}` : `from ${min} to ${max}`;
   const fits = (value: unknown): boolean => Number.isInteger(value) && isBetween(value, min, max);
-  return where(`a whole number ${range}`, fits);
+  return where(`an integer ${range}`, fits);
 }
 
 /** A time that a timer can wait for. It need not be whole. */
@@ -146,7 +146,7 @@ function ofKind(expected: string, accepts: (value: unknown) => boolean): Rule {
 
 function validText(expected: string, problemOf: (text: string) => string | undefined): Rule {
   return (value, name) => {
-    const problem = typeof value === "string" ? problemOf(value) : "it is no string";
+    const problem = typeof value === "string" ? problemOf(value) : "it is not a string";
     if (problem === undefined) return undefined;
     return mismatch(name, shown(value), `${expected}, but ${problem}`);
   };
@@ -154,9 +154,9 @@ function validText(expected: string, problemOf: (text: string) => string | undef
 
 function nameProblem(name: string): string | undefined {
   if (name === "") return "it is empty";
-  if (name.includes("/")) return "it has a '/'";
+  if (name.includes("/")) return "it contains '/'";
   if (name === "." || name === "..") return "it is a relative name";
-  return pathProblem(`/${name}`) === undefined ? undefined : "it has a forbidden character";
+  return pathProblem(`/${name}`) === undefined ? undefined : "it contains a forbidden character";
 }
 
 function fieldProblem(
@@ -186,7 +186,7 @@ function unknownKey(
   if (isMistake(key, values, known)) {
     return `'${prefix}${key}' is unknown: ${expected}${hint(key, known)}`;
   }
-  const warning = `The option '${key}' is unknown, and has no effect: ${expected}`;
+  const warning = `Ignoring unknown option '${key}': ${expected}`;
   if (!warnings.has(warning) && warnings.size < WARNINGS_MAX) {
     warnings.add(warning);
     process.emitWarning(warning, { type: WARNING_TYPE });

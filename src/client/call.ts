@@ -91,15 +91,15 @@ export class Call<T> implements SessionRequest {
 }
 
 /**
- * Gives an error the stack of the present async function, which has the functions that await it.
- * Taking the stack when each request is made would cost more than the request.
+ * Gives an error the current async stack, which includes the awaiting callers. Capturing a stack
+ * for every request would cost more than the request.
  */
 export function withCallersStack(error: ZkError): ZkError {
   Error.captureStackTrace(error, withCallersStack);
   return error;
 }
 
-/** Returns the protocol's name of an opcode, without the number of its version. */
+/** Returns the protocol name of an opcode, without its version suffix. */
 export function operationOf(op: number): string {
   return operations.get(op) ?? String(op);
 }

@@ -187,7 +187,7 @@ export class Caller {
     await this.close();
     signal?.throwIfAborted();
     if (cause instanceof ZkError && isRefusedLogin(cause)) throw withCallersStack(cause);
-    const last = cause === null ? "" : ` (the last attempt: ${cause.message})`;
+    const last = cause === null ? "" : ` (last error: ${cause.message})`;
     const reason =
       state === "connecting"
         ? `no server accepted a session within ${timeoutMs} ms${last}`
@@ -225,7 +225,7 @@ export class Caller {
   ): Promise<T> {
     const signal = options?.signal;
     if (options?.linearizable === true) {
-      // A server answers the read after the sync. Another server is never behind that one.
+      // The server answers the read after the sync. A reconnect never goes to an older state.
       const rest = { ...options, linearizable: false };
       const both = [this.#sync(rest, parts), this.call(parts, rest, write)] as const;
       return Promise.all(both).then(([, result]) => result);
@@ -374,7 +374,7 @@ export class Caller {
     } else {
       events.logger.info("Client session changed state", { state, sessionId, timeoutMs });
     }
-    // `connect`, the first request or `addAuth` tells of any other refused login.
+    // Other authentication failures surface in `connect`, the first request or `addAuth`.
     if (state === "auth-failed" && this.#hasLostServer && this.#authCalls.size === 0) {
       events.failed(this.session.endCause ?? ZkError.withCode("authFailed", "log in"), keepSession);
     }

@@ -1,8 +1,8 @@
 /**
- * Implements two options of `create`. With `parents`, missing parents are created. With
- * `protected`, the name begins with a mark of its own. If the connection is lost before the reply,
- * the node is looked for under this mark, and created again only if it is not there. If the caller
- * gives up, the node is deleted in the background. (Curator calls this protection.)
+ * Implements two options of `create`. `parents` creates missing parents. `protected`, as in
+ * Curator, starts the name with a unique prefix, the mark. After a connection loss, the client
+ * searches for the mark, and retries the create only if the node is missing. If the caller aborts,
+ * the node is deleted in the background.
  */
 import { Perms, joinPath, parentPath, type Acl, type Stat } from "../wire/index.ts";
 import type { FailureContext } from "./client-events.ts";
@@ -19,7 +19,7 @@ export interface CreatedNode {
   readonly stat: Stat;
 }
 
-/** What careful creates need of a client. */
+/** The client methods that this file uses. */
 export interface CreatingClient {
   readonly hasEnded: boolean;
   createWithStat(path: string, data: NodeData, options: CreateOptions): Promise<CreatedNode>;
@@ -100,7 +100,7 @@ export async function createOrSet(
   }
 }
 
-/** The place of a node to create: `parent`/`mark``name`. No other node's name has this mark. */
+/** The path of a node to create: `parent`/`mark``name`. The mark is unique. */
 export interface MarkedPlace {
   readonly parent: string;
   readonly mark: string;
@@ -148,8 +148,8 @@ export async function createMarked(
 }
 
 /**
- * Deletes a node, and keeps trying until the ensemble has answered or the client has ended. It
- * never rejects: a refusal goes to the client's `onError`.
+ * Deletes a node, retrying until the ensemble replies or the client ends. Never rejects: a
+ * permanent error goes to the client's `onError`.
  */
 export async function deleteForSure(client: CreatingClient, path: string): Promise<void> {
   await cleanUp(client, path, () => client.delete(path));
@@ -236,7 +236,7 @@ async function inheritedAcl(
   const creators = (acl ?? []).filter(({ perms }) => (perms & Perms.create) !== 0);
   if (acl === undefined || creators.length === 0) return undefined;
   if (creators.some(({ id }) => id.scheme === "world" || id.scheme === "auth")) return acl;
-  // Only the server knows whether an entry means this client. The last step undoes the trial.
+  // Only the server knows whether an entry matches this client. The last op forces a rollback.
   const create = { type: "create", path: parent, acl } as const;
   const trial = [create, { ...create, path: joinPath(parent, "trial") }, create];
   try {

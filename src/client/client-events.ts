@@ -1,6 +1,6 @@
 /**
- * All that a client tells its program besides results: by listeners, by its logger, and on the
- * channels of `node:diagnostics_channel`. No callback of the program can disturb the session.
+ * Delivers client events to listeners, the logger and `node:diagnostics_channel`. An application
+ * callback that throws cannot affect the session.
  */
 import { channel, tracingChannel } from "node:diagnostics_channel";
 import { messageOf, toError, type LogFields } from "../base/index.ts";
@@ -12,14 +12,14 @@ import { WARNING_TYPE } from "./zk-error.ts";
 /** Called with every new state of the session. */
 export type StateListener = (state: SessionState) => void;
 
-/** Where a failure happened that no caller awaits. */
+/** The context of a background failure. */
 export interface FailureContext {
   /** What could not be done. It completes "Cannot …", as in "keep the node". */
   readonly action: string;
   readonly path?: string | undefined;
 }
 
-/** Called with each failure that no caller awaits. */
+/** Called with each background failure. */
 export type ErrorListener = (error: Error, context: FailureContext) => unknown;
 
 /** The context of the tracing channel `ensemble:client:request`, besides its `client`. */
@@ -90,11 +90,11 @@ export class ClientEvents {
     for (const watcher of watchers) callGuarded(() => watcher(event), onFailure);
   }
 
-  /** Tells the channel, the logger and the listeners; without the last two, the process. */
+  /** Reports to the channel, logger and listeners. Without the last two, emits a warning. */
   failed(thrown: unknown, context: FailureContext): void {
     const error = toError(thrown);
     if (errors.hasSubscribers) errors.publish({ client: this.client, error, ...context });
-    this.logger.error("Background work of the client failed", { ...context, error });
+    this.logger.error("Client background task failed", { ...context, error });
     if (this.logger === silentLogger && this.#errorListeners.size === 0) warn(error, context);
     for (const listener of [...this.#errorListeners]) {
       callGuarded(
@@ -105,7 +105,7 @@ export class ClientEvents {
   }
 }
 
-/** Calls a function of the program; `onFailure` gets what it throws, or rejects with. */
+/** Calls an application callback, and passes its exception or rejection to `onFailure`. */
 export function callGuarded(call: () => unknown, onFailure: (error: unknown) => void): void {
   try {
     const result = call();

@@ -1,7 +1,7 @@
 /** The logger that a program may give to a client. */
 import { nullLogger, type LogFields } from "../base/index.ts";
 
-/** Takes the client's log records. `console` is one, and so is a logger of winston. */
+/** Receives the client's log records. `console` and winston loggers are compatible. */
 export interface ClientLogger {
   debug(message: string, fields?: LogFields): void;
   info(message: string, fields?: LogFields): void;

@@ -35,7 +35,7 @@ export interface ClientOptions {
   readonly firstConnectTimeoutMs?: number;
   /**
    * Whether the client asks for a new session when the ensemble has ended its session. Ephemeral
-   * nodes are gone then. Watches are set again, and tell of what has changed meanwhile.
+   * nodes are lost. Watches are restored, and fire for changes that were missed.
    *
    * @default true
    */
@@ -61,7 +61,7 @@ export interface ClientOptions {
   readonly tokenFile?: string;
   /** For nodes that are created without an ACL, as by recipes. @default open to everybody */
   readonly defaultAcl?: readonly Acl[];
-  /** Logs in on every connection, before any other request. @default without SASL */
+  /** Authenticates on every connection, before any other request. @default without SASL */
   readonly sasl?: SaslOptions;
   /**
    * The largest request, in bytes; should not exceed the servers' `jute.maxbuffer`.
@@ -71,9 +71,9 @@ export interface ClientOptions {
   readonly requestBytesMax?: number;
   /** The largest reply, in bytes; a longer one fails its request. @default 16 MiB */
   readonly replyBytesMax?: number;
-  /** The most unanswered requests; further requests fail with `queueFull`. @default 10000 */
+  /** Maximum outstanding requests; further requests fail with `queueFull`. @default 10000 */
   readonly outstandingMax?: number;
-  /** The most bytes in the bodies of unanswered requests. @default 64 MiB */
+  /** Maximum total size of outstanding request bodies. @default 64 MiB */
   readonly outstandingBytesMax?: number;
   /** Connects with TLS, to the servers' `secureClientPort`. @default without TLS */
   readonly tls?: TlsOptions;
@@ -84,9 +84,9 @@ export interface ClientOptions {
    * @default true
    */
   readonly followMembers?: boolean;
-  /** Gets changes of the connection, and failures that no caller awaits. @default none */
+  /** Receives connection state changes and background failures. @default none */
   readonly logger?: ClientLogger;
-  /** For the order of servers and the jitter of pauses. @default the runtime's own */
+  /** For the server order and the backoff jitter. @default the runtime's own */
   readonly random?: Random;
   /** @default the runtime's own */
   readonly timers?: Timers;
@@ -191,8 +191,8 @@ export interface CreateOptions extends CreateOrSetOptions {
   /** @default "persistent" */
   readonly mode?: CreateModeName;
   /**
-   * Whether a create that loses its reply is looked for, and repeated only if it was not carried
-   * out. The name then begins with `_c_` and a UUID, as with Curator.
+   * Protected create: after a lost reply, the client searches for the node and retries only if it
+   * is missing. The name then begins with `_c_` and a UUID, as with Curator.
    *
    * @default false
    */
@@ -216,7 +216,7 @@ export const clientDefaults = {
   outstandingBytesMax: 64 * 1024 * 1024,
 } as const;
 
-/** The part of a client's options that gives it access. */
+/** The authentication and TLS options of a client. */
 export interface Access {
   readonly auth: readonly Credentials[];
   readonly tls?: TlsOptions;
@@ -224,7 +224,7 @@ export interface Access {
   readonly tokenFile?: string;
 }
 
-/** Picks the options that give access from an object that may have others. */
+/** Picks the authentication and TLS options from a larger object. */
 export function accessIn(options: {
   readonly [Key in keyof Access]?: Access[Key] | undefined;
 }): Access {

@@ -1,4 +1,4 @@
-/** The part of a client that concerns its session: its state, its listeners, logins and its end. */
+/** The session part of the client API: state, listeners, authentication and closing. */
 import { requestRules } from "./argument-rules.ts";
 import { checkArgument, checkOptions, is } from "./arguments.ts";
 import type { Caller } from "./caller.ts";
@@ -52,18 +52,18 @@ export abstract class ClientSession implements AsyncDisposable {
   }
 
   /**
-   * A signal for work that needs the present session, because a lock or another ephemeral node
-   * belongs to it. It aborts at the latest when the ensemble may have ended the session. Take it
-   * before you create the node: from its first use on, the client checks that the leader hears it.
+   * A signal for work that depends on the current session, such as holding a lock. It aborts no
+   * later than the ensemble could expire the session. Read it before you create the ephemeral node:
+   * from its first use, the client verifies that its heartbeats reach the leader.
    */
   get sessionSignal(): AbortSignal {
     return this.#caller.signal.current;
   }
 
   /**
-   * When the newest request that the leader is known to have heard of was sent, by
-   * `performance.now()`. The session's timeout runs from then at the earliest. It is -Infinity
-   * without a session, and reliable from the first use of `sessionSignal` on.
+   * The send time (`performance.now()`) of the latest request known to have reached the leader. The
+   * session timeout starts no earlier. It is -Infinity without a session, and reliable once
+   * `sessionSignal` has been used.
    */
   get sessionConfirmedMs(): number {
     return this.#caller.session.lease.provenMs;
@@ -76,7 +76,7 @@ export abstract class ClientSession implements AsyncDisposable {
 
   /**
    * The highest zxid that this client has seen; it never uses a server that is behind this zxid.
-   * It begins again when the servers have lost their data.
+   * It is reset when the servers have lost their data.
    */
   get lastZxidSeen(): bigint {
     return this.#caller.session.lastZxidSeen;
@@ -94,16 +94,15 @@ export abstract class ClientSession implements AsyncDisposable {
   }
 
   /**
-   * Calls `listener` with each failure that no caller awaits: of a watcher, a listener, or a
-   * recipe's work in the background. Without a listener and a logger, each is a warning of the
-   * process. The returned function removes the listener.
+   * Calls `listener` with each background failure: in a watcher, a listener or a recipe. Without a
+   * listener or logger, these become process warnings. The returned function removes the listener.
    */
   onError(listener: ErrorListener): () => void {
     checkArgument("listen", "listener", listener, is.function);
     return this.#caller.events.onError(listener);
   }
 
-  /** Tells the program of a failure that no caller awaits; see `onError`. For recipes. */
+  /** Reports a background failure to `onError`. For recipes. */
   reportError(error: unknown, context: FailureContext): void {
     checkArgument("report an error", "context", context, is.object);
     this.#caller.events.failed(error, context);

@@ -137,7 +137,7 @@ export class EnsembleClient extends ClientSession {
   /**
    * Deletes a node without children.
    *
-   * @param version -1 matches any. The options may take its place.
+   * @param version -1 matches any. May be omitted before the options.
    */
   async delete(
     path: string,
@@ -200,7 +200,7 @@ export class EnsembleClient extends ClientSession {
   /**
    * Replaces the node's data.
    *
-   * @param version -1 matches any. The options may take its place.
+   * @param version -1 matches any. May be omitted before the options.
    */
   setData(
     path: string,
@@ -294,7 +294,7 @@ export class EnsembleClient extends ClientSession {
    * values, whichever servers fail. It shows what this client may read. The loop ends when the
    * client is closed. It needs Ensemble's servers.
    *
-   * @throws ZkError `tooOld` or `otherHistory` when it cannot go on without a gap.
+   * @throws ZkError `tooOld` or `otherHistory` when it cannot resume without a gap.
    */
   changes(path: string, options: ChangesOptions = {}): AsyncGenerator<ChangeSet, void, undefined> {
     return followChanges({ client: this, caller: this.#caller, path }, options);
@@ -359,7 +359,7 @@ export class EnsembleClient extends ClientSession {
   /**
    * Replaces the access control list.
    *
-   * @param version the `aversion` expected; -1 matches any. The options may take its place.
+   * @param version the `aversion` expected; -1 matches any. May be omitted before the options.
    */
   async setAcl(
     path: string,
@@ -376,7 +376,7 @@ export class EnsembleClient extends ClientSession {
   }
 
   /**
-   * Carries out all operations, or none.
+   * Applies all operations atomically.
    *
    * @throws MultiError with a code per operation when one of them fails.
    */
@@ -409,7 +409,7 @@ export class EnsembleClient extends ClientSession {
     });
   }
 
-  /** Returns the ensemble's configuration in force; a watch fires when it changes. */
+  /** Returns the ensemble's active configuration; a watch fires when it changes. */
   async getConfig(options: ReadOptions = {}): Promise<EnsembleConfig> {
     checkOptions("get the configuration", options, rules.readRules);
     const { watch: watcher } = options;
@@ -466,7 +466,7 @@ export class EnsembleClient extends ClientSession {
     });
   }
 
-  /** Rejects as an async function does, which would add a tenth to the cost of a read. */
+  /** Rejects instead of throwing. An async function would add 10% to the cost of a read. */
   #read<T>(parts: PathCall<T>, options: ReadOptions | undefined, kind: WatchKind): Promise<T> {
     try {
       const path = this.#serverPath(parts.action, parts.path);

@@ -1,7 +1,7 @@
 /**
- * Deletes a node and all below it, while others may create and delete there. Children go before
- * their parents, many in one transaction. Most nodes are leaves, so a batch is first deleted
- * without a look at its nodes. Every step can be repeated.
+ * Deletes a subtree while other clients may write to it. Children are deleted before their parents,
+ * in batched transactions. Most nodes are leaves, so a batch is first deleted without listing
+ * children. Every step is idempotent.
  */
 import { systemTimers } from "../system/index.ts";
 import { isZooKeeperPath, joinPath } from "../wire/index.ts";
@@ -36,7 +36,7 @@ export async function deleteSubtree(
 ): Promise<void> {
   const serverPath = root === "/" ? client.chroot || "/" : client.chroot + root;
   if (isZooKeeperPath(serverPath) || (serverPath === "/" && !keepRoot)) {
-    const reason = "'path' belongs to the servers: expected another node, or '/' with keepRoot";
+    const reason = "'path' is reserved: expected another node, or '/' with keepRoot";
     throw ZkError.because("badArguments", ACTION, { path: root, reason });
   }
   const deletion = new Deletion(client, signal, nodesMax);
@@ -44,7 +44,7 @@ export async function deleteSubtree(
     await deletion.remove([root]);
     return;
   }
-  // Nothing else would show that this server lacks the newest children.
+  // The root is kept, so no `notEmpty` would reveal a stale listing.
   await deletion.repeat(() => client.sync(root, deletion.options));
   const children = (await deletion.childrenOf(root)) ?? [];
   await deletion.remove(children.filter((path) => !isZooKeeperPath(client.chroot + path)));
@@ -120,12 +120,12 @@ class Deletion {
     let children: string[] | null = [];
     while (children !== null) {
       if (systemTimers.monotonicMs() >= untilMs) {
-        const reason = `others have kept creating nodes below it for ${forMs} ms`;
+        const reason = `other clients kept creating nodes below it for ${forMs} ms`;
         throw ZkError.because("notEmpty", ACTION, { path, reason });
       }
       const few: string[] = children.length < this.#nodesMax ? children : [];
       if (few !== children) await this.remove(children);
-      // All leave together, so that others have the least time between the list and its use.
+      // Pipelined, to minimise the time in which other clients can add children.
       const [parents, listed]: [string[], string[] | null] = await Promise.all([
         this.#deleteEach([...few, path]),
         this.childrenOf(path),

@@ -1,13 +1,13 @@
-/** Tells a failure that passes from one that lasts, for every loop that tries again. */
+/** Classifies failures as transient or permanent, for all retry loops. */
 import { pause, systemTimers } from "../system/index.ts";
 import type { FailureContext } from "./client-events.ts";
 import type { SessionState } from "./session/session-request.ts";
 import { ZkError } from "./zk-error.ts";
 
 /**
- * - `passing`: the same request may succeed later in the same session, as on another server.
- * - `renewal`: the session has ended, with its ephemeral nodes, and the client gets another one.
- * - `lasting`: another attempt would fail, too. The loop must end, and somebody must be told.
+ * - `passing`: transient. The request may succeed later in the same session.
+ * - `renewal`: the session and its ephemeral nodes are gone, and the client opens a new one.
+ * - `lasting`: permanent. Stop retrying, and report the error.
  */
 export type FailureKind = "passing" | "renewal" | "lasting";
 
@@ -28,12 +28,12 @@ export function endOf(
   return ZkError.withCode(code, action, { path });
 }
 
-/** Milliseconds between attempts that a server refuses for the moment. */
+/** The delay between retries, in milliseconds. */
 const PAUSE_MS = 100;
 
 /**
- * Repeats an attempt that is safe to repeat, until its failure is lasting or `forMs` have passed
- * since its first failure. Then throws that failure.
+ * Retries an idempotent operation. Throws a permanent error at once, and a transient one when
+ * `forMs` have elapsed since the first failure.
  */
 export async function repeatWhilePassing<T>(
   client: { readonly hasEnded: boolean },

@@ -24,15 +24,15 @@ export interface ValueAndStat<T> {
 export function toJson(value: unknown): string {
   try {
     const json = JSON.stringify(value, replace) as string | undefined;
-    if (json === undefined) throw new TypeError(`it is of the type ${typeof value}`);
+    if (json === undefined) throw new TypeError(`its type is ${typeof value}`);
     return json;
   } catch (cause) {
-    const reason = `'value' cannot be JSON: ${messageOf(cause)}`;
+    const reason = `'value' is not JSON-serializable: ${messageOf(cause)}`;
     throw ZkError.because("badArguments", "encode a value", { reason, cause });
   }
 }
 
-/** Refuses what `JSON.stringify` would turn into null or `{}` without a word. */
+/** Rejects values that `JSON.stringify` would silently turn into null or `{}`. */
 function replace(_key: string, part: unknown): unknown {
   if (typeof part === "bigint") return String(part);
   if (typeof part === "number" && !Number.isFinite(part)) throw new TypeError(`it has ${part}`);

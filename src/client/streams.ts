@@ -13,7 +13,7 @@ export interface StreamingClient {
   removeWatcher(path: string, watcher: Watcher): void;
 }
 
-/** Iterates over the changes below `path`, beginning and beginning again with `watchSet`. */
+/** Iterates over the changes below `path`. `watchSet` comes first, and after each reconnect. */
 export async function* watchEvents(
   client: StreamingClient,
   path: string,

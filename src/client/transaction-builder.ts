@@ -1,4 +1,4 @@
-/** Builds a transaction operation by operation. The type of its results follows. */
+/** A transaction builder that infers the result types from the operations. */
 import { checkArgument, is } from "./arguments.ts";
 import type { CreateModeName, RequestOptions } from "./client-options.ts";
 import type { Acl } from "../wire/index.ts";
@@ -20,7 +20,7 @@ type Commit = (
   options?: RequestOptions,
 ) => Promise<TransactionResult[]>;
 
-/** Operations that `commit` carries out together, or not at all. */
+/** Operations that `commit` applies atomically. */
 export class Transaction<Results extends readonly TransactionResult[] = []> {
   readonly #commit: Commit;
   readonly #ops: TransactionOp[] = [];
@@ -66,7 +66,7 @@ export class Transaction<Results extends readonly TransactionResult[] = []> {
   }
 
   /**
-   * Carries out all operations, or none.
+   * Applies all operations atomically.
    *
    * @returns one result for each operation.
    * @throws MultiError with a code for each operation when one of them fails.

@@ -56,7 +56,7 @@ export function encodeData(data: NodeData): Buffer | null {
   return Buffer.from(data.buffer, data.byteOffset, data.byteLength);
 }
 
-/** Returns the data as it is now, for a later use: the caller may fill its buffer again. */
+/** Copies the data for later use, because the caller may reuse its buffer. */
 export function copyData(data: NodeData): NodeData {
   if (!ArrayBuffer.isView(data)) return data;
   return Buffer.from(new Uint8Array(data.buffer, data.byteOffset, data.byteLength));

@@ -3,7 +3,7 @@
  * that never changes again would otherwise stay as long as the connection.
  *
  * A server has one watch for all watchers of a path. So none is removed while a request that sets
- * it is on its way: the path is looked at again after the reply.
+ * it is in flight: the path is checked again after the reply.
  */
 import type { Call } from "./call.ts";
 import type { Session } from "./session/session.ts";
@@ -11,7 +11,7 @@ import type { WatchKind, Watcher } from "./session/watch-table.ts";
 import type { RemovableWatches } from "./watch-removal.ts";
 import { hasCode } from "./zk-error.ts";
 
-/** Removals on their way at a time. More would take the room of the program's requests. */
+/** Limits in-flight removals, so that they do not crowd out application requests. */
 const REMOVALS_MAX = 256;
 
 type WatchingCall = Pick<Call<unknown>, "watch">;
@@ -25,7 +25,7 @@ export class WatchSweeper {
   readonly #remove: Remove;
   /** The requests that set a watch and have no reply yet, oldest first. */
   readonly #setters = new Map<string, WatchingCall[]>();
-  /** The kinds of watches that the server may have in vain. */
+  /** The kinds of watches that the server may still hold without a watcher. */
   readonly #unused = new Map<string, Set<WatchKind>>();
   /** The paths of `#unused` that wait only for their turn. */
   readonly #due = new Set<string>();

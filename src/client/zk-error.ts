@@ -9,7 +9,7 @@ import { ErrorCode, errorCodeName } from "../wire/index.ts";
 
 /**
  * The reason why a request failed. `clientClosed`: the client was closed; `queueFull`: too many
- * requests wait for replies; `tooOld` and `otherHistory`: `changes` cannot go on from its zxid;
+ * requests wait for replies; `tooOld` and `otherHistory`: `changes` cannot resume from its zxid;
  * `unknownError`: a result code that this version does not know.
  *
  * @useDeclaredType
@@ -21,7 +21,7 @@ export type ZkErrorCode = keyof {
 
 type OwnCode = "clientClosed" | "queueFull" | "tooOld" | "otherHistory" | "unknownError";
 
-/** The name of the library's warnings of the process. */
+/** The type of the library's process warnings. */
 export const WARNING_TYPE = "EnsembleWarning";
 
 /** Optional properties of a `ZkError`. */
@@ -169,27 +169,27 @@ const retriableCodes: ReadonlySet<ZkErrorCode> = new Set<ZkErrorCode>([
 /** The meaning of each code, as the end of a sentence. */
 const reasons: Readonly<Record<ZkErrorCode, string>> = {
   systemError: "the server had an internal error",
-  runtimeInconsistency: "the server did not try it, since another operation failed",
+  runtimeInconsistency: "not attempted because another operation failed",
   dataInconsistency: "the server found inconsistent data",
   connectionLoss: "the connection to the server was lost",
   marshallingError: "the request or its reply could not be decoded",
   unimplemented: "the server does not support this operation",
   operationTimeout: "the operation timed out",
-  badArguments: "the server refused the arguments",
+  badArguments: "the server rejected the arguments",
   newConfigNoQuorum: "no quorum of the new configuration is connected and in sync",
   reconfigInProgress: "another reconfiguration is in progress",
   unknownSession: "the server does not know this session",
   apiError: "the server reported an API error",
   noNode: "the node does not exist",
-  noAuth: "this client has no permission for it",
+  noAuth: "permission denied",
   badVersion: "the version does not match",
   noChildrenForEphemerals: "an ephemeral node cannot have children",
-  nodeExists: "the node exists already",
+  nodeExists: "the node already exists",
   notEmpty: "the node has children",
   sessionExpired: "the session has expired",
   invalidCallback: "the callback is invalid",
   invalidAcl: "the access control list is invalid",
-  authFailed: "the server refused the credentials",
+  authFailed: "the server rejected the credentials",
   sessionMoved: "the session has moved to another server",
   notReadOnly: "the server is in read-only mode",
   ephemeralOnLocalSession: "a local session cannot create ephemeral nodes",
@@ -201,9 +201,9 @@ const reasons: Readonly<Record<ZkErrorCode, string>> = {
   throttledOp: "the server is throttling requests",
   clientClosed: "the client is closed",
   queueFull: "too many requests are waiting for replies",
-  tooOld: "the server does not have the changes any more",
+  tooOld: "the server no longer retains these changes",
   otherHistory: "the zxid belongs to another history",
-  unknownError: "the server answered with an unknown code",
+  unknownError: "the server returned an unknown error code",
 };
 
 /** Whether `error` is a `ZkError` with one of these codes. */

@@ -1,4 +1,4 @@
-/** Nodes that a recipe cannot use. The program is told of each once. */
+/** Tracks nodes that a recipe cannot use, and reports each once. */
 import { ZkError, type DataAndStat, type EnsembleClient } from "../client/index.ts";
 import { joinPath } from "../wire/index.ts";
 import { catchUp, childrenOf } from "./nodes.ts";
@@ -32,7 +32,7 @@ export class BadNodes {
     }
   }
 
-  /** Tells of the children that `pattern` does not match, and that the recipe must count anyway. */
+  /** Reports children that do not match `pattern`, but that the recipe must count anyway. */
   noteForeign(folder: string, names: readonly string[], pattern: RegExp, effect: string): void {
     this.keepOnly(folder, names);
     for (const name of names.filter((one) => !pattern.test(one))) {
@@ -53,7 +53,7 @@ export class BadNodes {
     }
   }
 
-  /** Reads the children of `folder` that can be read, with all writes before the call. */
+  /** Syncs, and then reads all readable children of `folder`. */
   async readChildren(
     folder: string,
     signal: AbortSignal | undefined,

@@ -3,7 +3,7 @@ import { isRecord } from "../base/index.ts";
 import { checkArgument, checkOptions, is } from "../client/index.ts";
 import type { EnsembleClient, RequestOptions } from "../client/index.ts";
 
-const isClient = is.where("a client, as 'await connect(…)' returns it", (value) => {
+const isClient = is.where("a client returned by 'await connect(…)'", (value) => {
   return isRecord(value) && typeof value["getData"] === "function";
 });
 

@@ -1,7 +1,7 @@
 /**
- * Transactions that are carried out once, even if replies are lost. Their first operation changes
- * an ephemeral node that nobody else uses, and cannot succeed twice. So a transaction can be
- * repeated, and the failure of that operation proves that an earlier attempt succeeded.
+ * Exactly-once transactions, even if replies are lost. The first operation changes a private
+ * ephemeral node, and cannot succeed twice. So the transaction can be retried, and a failure of
+ * that operation proves that an earlier attempt succeeded.
  */
 import { MultiError, ZkError, deleteForSure, hasCode } from "../client/index.ts";
 import type { EnsembleClient, TransactionOp } from "../client/index.ts";
@@ -46,7 +46,7 @@ export async function commitOnce(
   throw ZkError.because("sessionExpired", "change", { path, reason, outcomeUnknown: true });
 }
 
-/** Commits `op` as `commitOnce` does. A receipt exists in `folder` for a moment. */
+/** Commits `op` as `commitOnce` does, using a temporary receipt node in `folder`. */
 export async function commitWithReceipt(
   client: EnsembleClient,
   folder: string,

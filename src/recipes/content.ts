@@ -10,7 +10,7 @@ export interface Content {
   json<T = unknown>(): T;
 }
 
-/** Something with data, and the name by which errors speak of it. */
+/** An object with data, and a path or id for error messages. */
 type Carrier = { readonly data: Buffer | null } & (
   { readonly path: string } | { readonly id: string }
 );

@@ -1,4 +1,4 @@
-/** A whole number that many clients change. Each change counts once, even if its reply is lost. */
+/** A distributed counter. Each update applies exactly once, even if its reply is lost. */
 import { ZkError, checkArgument, checkOptions, hasCode, is } from "../client/index.ts";
 import type { EnsembleClient, RequestOptions } from "../client/index.ts";
 import { checkPlace, signalOf } from "./checks.ts";
@@ -22,7 +22,7 @@ export interface CounterOptions {
 const CHANGE = "change the counter";
 const READ = "read the counter";
 const BYTES = { int64: 8, int32: 4 } as const;
-/** The longest pause after another client was faster. */
+/** The maximum backoff after a version conflict. */
 const BACKOFF_MS_MAX = 100;
 
 /** A counter. A node that is missing or empty stands for 0. */
@@ -60,7 +60,7 @@ export class Counter {
    * Replaces the value with the result of `change`, and returns that. `change` is called again when
    * another client was faster.
    *
-   * @throws ZkError `badArguments` when the format has no room for the result; `sessionExpired`
+   * @throws ZkError `badArguments` when the result overflows the format; `sessionExpired`
    *     with `outcomeUnknown` when both a reply and the session were lost.
    */
   async update(change: (value: bigint) => bigint, options: RequestOptions = {}): Promise<bigint> {
@@ -106,7 +106,7 @@ export class Counter {
     } else if (data.length === BYTES[this.#format]) {
       return BigInt.asIntN(8 * data.length, BigInt(`0x${data.toString("hex")}`));
     }
-    const reason = `its ${data.length} bytes are no number of the format "${this.#format}"`;
+    const reason = `its ${data.length} bytes are not a number in the format "${this.#format}"`;
     throw ZkError.because("marshallingError", READ, { path: this.path, reason });
   }
 

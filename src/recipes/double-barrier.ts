@@ -43,9 +43,9 @@ export class DoubleBarrier implements AsyncDisposable {
   /**
    * Resolves when `size` members have entered.
    *
-   * @throws the signal's reason; this client is no member then. ZkError `badArguments` while
+   * @throws the signal's reason; this client is not a member then. ZkError `badArguments` while
    *     another call of this object waits: each member needs an object of its own; and when
-   *     the path has a child that is no member.
+   *     the path has a child that is not a member.
    */
   enter(options: RequestOptions = {}): Promise<void> {
     return this.#alone("enter the barrier", options, (signal) => this.#enter(signal));
@@ -70,7 +70,7 @@ export class DoubleBarrier implements AsyncDisposable {
     const { path } = this;
     const signal = signalOf(action, options);
     if (this.#call !== null) {
-      const reason = "this member waits already; each member needs a DoubleBarrier of its own";
+      const reason = "this member is already waiting; use one DoubleBarrier per member";
       throw ZkError.because("badArguments", action, { path, reason });
     }
     this.#call = new Lifetime(this.#client, { action, path }, signal);
@@ -146,7 +146,7 @@ export class DoubleBarrier implements AsyncDisposable {
     const members = children.filter((name) => name !== READY).sort();
     const foreign = members.find((name) => !MEMBER.test(name));
     if (foreign === undefined) return members;
-    const reason = `its child '${foreign}' is no member, but Curator and kazoo would count it`;
+    const reason = `its child '${foreign}' is not a member, but Curator and kazoo would count it`;
     throw ZkError.because("badArguments", "use the barrier", { path: this.path, reason });
   }
 }

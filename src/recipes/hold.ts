@@ -1,7 +1,7 @@
 /**
- * What a holder has: of a lock, of a permit of a semaphore, or of the leadership. It belongs to an
- * ephemeral node, and ends with it. A hold that may be lost gives up its node, so that nobody waits
- * for a holder that has stopped. One that is lent to work does so when that work has ended.
+ * Ownership of a lock, a semaphore permit or leadership, backed by an ephemeral node. A hold that
+ * may be lost deletes its node, so that nobody waits for a holder that has stopped. If it is lent
+ * to running work, the deletion waits until that work has finished.
  */
 import { ZkError, deleteForSure, hasCode } from "../client/index.ts";
 import type {
@@ -19,8 +19,9 @@ type Check = Extract<TransactionResult, { type: "check" }>;
 /** A hold, until `release`, until its session may have ended, or until its node is deleted. */
 export class Hold implements AsyncDisposable {
   /**
-   * A number that grows from holder to holder. Pass it to other systems with each request, and let
-   * them refuse a lower one than they have seen: only they can stop a holder that was paused.
+   * The fencing token, which increases with each holder. Send it with each request to other
+   * systems, and have them reject a lower one than they have seen: only they can stop a paused
+   * holder.
    */
   readonly token: bigint;
   /** The ephemeral node of this hold. */
@@ -104,15 +105,15 @@ export class Hold implements AsyncDisposable {
     return this.#ending.signal;
   }
 
-  /** Whether the hold is certain to exist still, and its signal has not aborted. */
+  /** Whether the hold is guaranteed to be valid, and its signal has not aborted. */
   get isHeld(): boolean {
-    // Looking at the session compares the clock, too.
+    // Reading `sessionSignal` also checks the lease against the clock.
     return !this.#client.sessionSignal.aborted && !this.#ending.signal.aborted;
   }
 
   /**
-   * Begins a transaction that is carried out only while this hold exists. Its first result belongs
-   * to this condition. If it fails, `commit` throws a `MultiError` with `failedIndex` 0.
+   * Begins a fenced transaction, which commits only while this hold exists. The first result is
+   * that check. If it fails, `commit` throws a `MultiError` with `failedIndex` 0.
    */
   transaction(): Transaction<[Check]> {
     return this.#client.transaction().check(this.path);

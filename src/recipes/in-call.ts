@@ -1,4 +1,4 @@
-/** Lets an error name the call of a recipe, and not one of the requests that it is made of. */
+/** Rewrites errors to name the recipe call instead of the underlying request. */
 import { MultiError, ZkError } from "../client/index.ts";
 
 /** Runs `step`, and throws its error as `asErrorOf` returns it. */

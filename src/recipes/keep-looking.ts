@@ -1,18 +1,17 @@
 /**
- * Follows the state of nodes with one-time watches, which every server has. They outlive
- * connections and sessions: the client sets them again, and they tell of what changed meanwhile.
+ * Follows nodes with one-time watches, which every server supports. The client restores them after
+ * a reconnect or a new session, and they fire for missed changes.
  */
 import type { EnsembleClient } from "../client/index.ts";
 import { inAnySession, unlessAborted } from "./retry.ts";
 import { endWatches, guardWatcher } from "./wake-up.ts";
 
 /**
- * Calls `look` at once, and again whenever the function that it got as a watcher was called. A look
- * that fails for want of a server or a session is repeated. Ends when `look` resolves with false.
- * `look` must give no signal to a request that sets a watch. Some looks have no event as their
- * cause; see `guardWatcher`.
+ * Calls `look` at once, and again whenever the watcher passed to it fires, until it returns false.
+ * Retries after connection or session loss. `look` must not pass a signal to a request that sets a
+ * watch. Spurious wake-ups occur; see `guardWatcher`.
  *
- * @throws the signal's reason, and errors that another look would meet, too.
+ * @throws the signal's reason, or a permanent error.
  */
 export async function keepLooking(
   client: EnsembleClient,

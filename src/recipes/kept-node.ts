@@ -1,7 +1,7 @@
 /**
- * An ephemeral node that comes back. When its session ends, it is created again in the next one,
- * with its newest data, until it is removed. One loop creates, writes and deletes the node, so that
- * no late attempt brings back what was removed. A refused request does not end that loop.
+ * An ephemeral node that is recreated with its latest data in each new session, until it is
+ * removed. A single loop creates, writes and deletes it, so a late retry cannot resurrect a removed
+ * node. A rejected request does not end that loop.
  */
 import { ZkError, checkArgument, copyData, hasCode, is } from "../client/index.ts";
 import type { EnsembleClient, NodeData, RequestOptions } from "../client/index.ts";
@@ -23,7 +23,7 @@ const KEEP = "keep the node";
 /** A node that outlasts so many session timeouts does not belong to a process that has crashed. */
 const RIVAL_TIMEOUTS = 2;
 
-/** An ephemeral node that returns after a lost session, as Curator's `PersistentNode` does. */
+/** An ephemeral node that is recreated after session loss, like Curator's `PersistentNode`. */
 export class KeptNode implements AsyncDisposable {
   readonly path: string;
   readonly #client: EnsembleClient;
@@ -76,8 +76,8 @@ export class KeptNode implements AsyncDisposable {
   }
 
   /**
-   * Why the node has not come back; null if nothing stands in its way. The client's `onError` is
-   * told, too. The next update or connection makes another attempt.
+   * Why the node could not be recreated, or null. Also reported to the client's `onError`. The next
+   * update or connection retries.
    */
   get problem(): unknown {
     return this.#problem;
@@ -142,7 +142,7 @@ export class KeptNode implements AsyncDisposable {
     }
   }
 
-  /** Makes the node as it is wanted. Resolves with false when it is not wanted any more. */
+  /** Reconciles the node with the desired state. Returns false after `remove`. */
   async #look(): Promise<boolean> {
     for (;;) {
       const wanted = this.#isRemoved ? undefined : (this.#updates.at(-1) ?? this.#written);
@@ -216,7 +216,7 @@ export class KeptNode implements AsyncDisposable {
     return true;
   }
 
-  /** The wait for another session's node has no limit, so the program is told of a long one. */
+  /** The wait for another session's node has no timeout, so a long wait is reported. */
   #waitForRival(isWaiting: boolean): void {
     if (!isWaiting || this.#isRemoved) {
       clearTimeout(this.#rivalTimer);
@@ -224,7 +224,7 @@ export class KeptNode implements AsyncDisposable {
       return;
     }
     this.#rivalTimer ??= setTimeout(() => {
-      const reason = "another session has a node of this name; this one waits for its end";
+      const reason = "another session owns this node; waiting for it to be deleted";
       this.#report(ZkError.because("nodeExists", "create", { path: this.path, reason }));
     }, RIVAL_TIMEOUTS * this.#client.sessionTimeoutMs);
   }

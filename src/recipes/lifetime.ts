@@ -1,13 +1,13 @@
 /**
- * How everything ends that outlasts a request: loops, and the work of recipes in the background.
- * The first of these ends it: the caller's signal, its own `close`, the end of the client, or a
- * lasting failure. To be closed, or to have one's client closed, is no failure.
+ * The lifetime of iterators and of a recipe's background work. It ends on the caller's signal, on
+ * `close`, when the client ends, or on a permanent error. Closing it or its client is not a
+ * failure.
  */
 import { ZkError, endOf, hasCode } from "../client/index.ts";
 import type { EnsembleClient, FailureContext, RequestOptions } from "../client/index.ts";
 import { signalOf } from "./checks.ts";
 
-/** The time until the end. */
+/** A cancellation scope. */
 export class Lifetime {
   readonly #client: EnsembleClient;
   readonly #context: FailureContext;
@@ -71,8 +71,8 @@ export class Lifetime {
 }
 
 /**
- * Returns a loop over `steps`, which get a signal for all ends. It throws the reason of the
- * caller's signal, or a lasting failure; it ends without an error when the client is closed.
+ * Iterates over `steps`, whose signal aborts however the loop ends. Throws the reason of the
+ * caller's signal, or a permanent error. Returns normally when the client is closed.
  */
 export function loopOver<T>(
   client: EnsembleClient,

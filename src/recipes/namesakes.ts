@@ -1,10 +1,10 @@
 /**
- * The kept nodes that one client has for one path. They share the node: it has the data of the one
- * that wrote last, and stays until all are removed.
+ * State shared by a client's `KeptNode`s with the same path. The last writer's data wins, and the
+ * node exists until all are removed.
  */
 import type { EnsembleClient } from "../client/index.ts";
 
-/** One kept node, as its namesakes see it. */
+/** One of the `KeptNode`s that share a path. */
 export interface Keeper {
   readonly isRemoved: () => boolean;
   /** Makes it look at the node again. */
@@ -19,7 +19,7 @@ export class Namesakes {
   readonly sessions = new Set<bigint>();
   /** The update whose data the node has, if that is known. */
   written: object | undefined;
-  /** The last one has written last. */
+  /** The latest writer is last. */
   #keepers: Keeper[] = [];
   readonly #forget: () => void;
 

@@ -1,6 +1,6 @@
 /**
- * What is still to be read: paths, each once, a limited number at a time. No path is read twice at
- * the same time, so the results for one path come in order.
+ * A deduplicating queue of paths to read, with bounded concurrency. Reads of the same path never
+ * overlap, so their results arrive in order.
  */
 
 /** How many reads may be under way. */

@@ -1,4 +1,4 @@
-/** How recipes go on when a server fails: they repeat what may succeed on another one. */
+/** Retry helpers for recipes. */
 import { ZkError, failureKind, hasCode } from "../client/index.ts";
 import type { EnsembleClient, RequestOptions } from "../client/index.ts";
 import { pause, systemTimers } from "../system/index.ts";
@@ -10,10 +10,9 @@ const PAUSE_MS = 100;
 const LIVING = { hasEnded: false };
 
 /**
- * Repeats `attempt` while it fails for want of a server. An outage of any length is waited for;
- * only `signal` ends the wait. `attempt` must be safe to repeat.
+ * Retries `attempt`, which must be idempotent, on transient errors until `signal` aborts.
  *
- * @throws the signal's reason, or an error that another attempt would meet, too.
+ * @throws the signal's reason, or a permanent error.
  */
 export async function withRetry<T>(
   signal: AbortSignal | undefined,
@@ -31,12 +30,12 @@ export async function withRetry<T>(
   }
 }
 
-/** Resolves after a moment, or when `signal` aborts. */
+/** Resolves after `ms`, or when `signal` aborts. */
 export async function pauseBeforeRetry(signal?: AbortSignal, ms = PAUSE_MS): Promise<void> {
   await pause(systemTimers, ms, signal);
 }
 
-/** Whether `error` tells of the end of a session, and the client has or gets another one. */
+/** Whether `error` is a session expiry after which the client opens a new session. */
 export function isRenewal(client: EnsembleClient, error: unknown): boolean {
   return failureKind(client, error) === "renewal";
 }
@@ -59,7 +58,7 @@ export async function inAnySession<T>(
   }
 }
 
-/** Whether `error` is about one request alone: others of this client may succeed, it will not. */
+/** Whether `error` is permanent for this request, while the client remains usable. */
 export function isRefusal(client: EnsembleClient, error: unknown): boolean {
   const isOfClient = client.hasEnded || hasCode(error, "clientClosed");
   return !isOfClient && error instanceof ZkError && failureKind(client, error) === "lasting";

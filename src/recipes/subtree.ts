@@ -1,7 +1,4 @@
-/**
- * Reads and deletes whole subtrees, with many requests on their way at a time. Others may write
- * meanwhile, so the nodes that a scan finds may never have existed all at the same time.
- */
+/** Reads and deletes subtrees with pipelined requests. A scan is not a consistent snapshot. */
 import { ZkError, type EnsembleClient } from "../client/index.ts";
 import { walkSubtree } from "../client/walk-subtree.ts";
 import { joinPath, type Stat } from "../wire/index.ts";

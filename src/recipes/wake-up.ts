@@ -1,17 +1,14 @@
-/**
- * Waits for a change. Being woken proves nothing, since each new state of the session wakes all who
- * wait: read the nodes again afterwards.
- */
+/** Waits for a change. Wake-ups may be spurious, so read the nodes again afterwards. */
 import { tellOfRemoval, type EnsembleClient, type Watcher } from "../client/index.ts";
 import { inAnySession, unlessAborted } from "./retry.ts";
 
-/** Milliseconds between the looks that no event has asked for. */
+/** The fallback polling interval, in milliseconds. */
 export const LOOK_AGAIN_MS = 30_000;
 
 /**
- * Calls `wake` also when its watch may have ended without an event: when the program removes it,
- * and now and then, because a server sends no event of a node that the client may not read at that
- * moment. The returned function stops the timer.
+ * Also calls `wake` when its watch may have been lost silently: when the application removes it,
+ * and periodically, because servers drop events for nodes that the client may not read. The
+ * returned function stops the timer.
  */
 export function guardWatcher(wake: () => void): () => void {
   tellOfRemoval(wake);
@@ -22,7 +19,7 @@ export function guardWatcher(wake: () => void): () => void {
 /**
  * Resolves when a watch that `watchFor` sets on one of `paths` has an event, when the session's
  * state changes, or when `watchFor` resolves with false, because there is nothing to wait for.
- * `watchFor` is repeated when it fails for want of a server or a session. It must give no signal
+ * `watchFor` is retried after connection or session loss. It must not pass a signal
  * to a request that sets a watch. It also resolves as `guardWatcher` says.
  *
  * @throws the signal's reason when it aborts, and other errors of `watchFor`.

@@ -28,11 +28,11 @@ test.each<[string, unknown[], string]>([
   ["setData", ["/a"], "'data' is undefined"],
   ["setData", ["/a", "", "3"], `'version' is "3"`],
   ["setData", ["/a", "", NaN], "'version' is NaN"],
-  ["setJson", ["/a", undefined], "'value' cannot be JSON"],
+  ["setJson", ["/a", undefined], "'value' is not JSON-serializable"],
   ["delete", ["/a", { recursive: true }], "'recursive' is unknown"],
   ["delete", ["/a", 2 ** 32], "'version' is 4294967296"],
-  ["deleteSubtree", ["/"], "belongs to the servers"],
-  ["deleteSubtree", ["/zookeeper", { keepRoot: true }], "belongs to the servers"],
+  ["deleteSubtree", ["/"], "is reserved"],
+  ["deleteSubtree", ["/zookeeper", { keepRoot: true }], "is reserved"],
   ["deleteSubtree", ["/a", { keeproot: true }], "(did you mean 'keepRoot'?)"],
   ["getData", ["/a", signal], "'options' is an AbortSignal"],
   ["getData", ["/a", { watch: true }], "'watch' is true"],
@@ -103,18 +103,18 @@ test("an object that has options among other things is taken, with a warning", a
   void client.create("/a", "", job);
   await timers.settle();
   expect(transport.last.takeRequests()[0]?.body.subarray(-4)).toEqual(int(1));
-  expect(String(await warned)).toContain("The option 'invoice' is unknown, and has no effect");
+  expect(String(await warned)).toContain("Ignoring unknown option 'invoice'");
 });
 
 test.each(["", "a/b", ".", "..", "a\0", undefined, 3])("%j is no name of a node", (name) => {
-  expect(is.name(name, "id")).toMatch(/^'id' is .*: expected the name of one node, but it/u);
+  expect(is.name(name, "id")).toMatch(/^'id' is .*: expected a znode name, but it/u);
   expect(is.name("api-0.shop", "id")).toBeUndefined();
 });
 
 test("toJson writes a bigint as digits, and refuses what JSON would lose", () => {
   expect(toJson({ token: 2n ** 60n })).toBe('{"token":"1152921504606846976"}');
   for (const value of [watcher, { n: NaN }, [new Map([[1, 2]])]]) {
-    expect(() => toJson(value)).toThrow("'value' cannot be JSON");
+    expect(() => toJson(value)).toThrow("'value' is not JSON-serializable");
   }
 });
 

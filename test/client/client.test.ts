@@ -441,7 +441,7 @@ describe("connections", () => {
     await timers.advance(50);
     expect((await failed).message).toBe(
       "Cannot connect to 'zk1:7': no server accepted a session within 50 ms " +
-        "(the last attempt: connect ECONNREFUSED)",
+        "(last error: connect ECONNREFUSED)",
     );
     await timers.advance(60_000);
     expect(timers.pendingCount).toBe(0);

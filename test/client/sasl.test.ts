@@ -52,9 +52,9 @@ test("the login comes before all other requests, on every connection", async () 
 });
 
 test.each([
-  [{ err: ErrorCode.authFailed }, "the server refused the password of 'bob'"],
-  [{ err: ErrorCode.sessionClosedRequireSaslAuth }, "the server refused"],
-  [{ body: int(-1) }, "the server has no SASL"],
+  [{ err: ErrorCode.authFailed }, "the server rejected the password of 'bob'"],
+  [{ err: ErrorCode.sessionClosedRequireSaslAuth }, "the server rejected"],
+  [{ body: int(-1) }, "the server has SASL disabled"],
   [{ body: text("rspauth=0") }, "the server's challenge has no nonce"],
 ])("a failed login ends the client (%#)", async (answer, reason) => {
   const { client, timers, transport, failure } = await start();
@@ -101,7 +101,7 @@ test("a silent KDC is reported as a lost connection, and its socket is closed", 
   });
   const closed = once(await asked.promise, "close");
   await timers.advance(30_000);
-  const message = expect.stringContaining("no KDC gave a ticket within 2500 ms");
+  const message = expect.stringContaining("no KDC issued a ticket within 2500 ms");
   expect(await failure).toMatchObject({ code: "connectionLoss", message });
   await closed;
 });

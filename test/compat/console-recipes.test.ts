@@ -55,7 +55,7 @@ await describeWithPeers("The console's view of other libraries' recipes", needs,
       for (const [name, kind] of Object.entries(kinds)) {
         const path = `${root}/${name}`;
         const entries = [{ path: await peer.ask(path, "acquire", name) }];
-        const doubt: unknown = kind === "lock" ? expect.stringContaining("same nodes") : null;
+        const doubt: unknown = kind === "lock" ? expect.stringContaining("may also be") : null;
         expected.push({ path, kind, library, doubt, active: { total: 1, entries } });
       }
       for (const kind of ["fifo", "simple"]) {

@@ -193,7 +193,7 @@ security.auth_to_local=RULE:[1:$1]`);
       "carol@B.TEST",
     );
     const stranger = { keytab: await kdc.add("dave@B.TEST", "b.keytab"), principal: "dave" };
-    await expectRefusal({ ...stranger, service }, "the server refused the ticket of dave@B.TEST");
+    await expectRefusal({ ...stranger, service }, "the server rejected the ticket of dave@B.TEST");
   });
 
   test.each(["aes128-sha1", "aes256-sha1", "aes128-sha2", "aes256-sha2"])(
@@ -232,7 +232,7 @@ security.auth_to_local=RULE:[1:$1]`);
     await expectRefusal({ ticketCache: kdc.env.KRB5CCNAME, principal: "bob" }, "found alice");
     await kdc.add("host/other", "other.keytab");
     for (const kind of KINDS) {
-      await expectRefusal({ keytab: alice, service: "host/other" }, "the server refused", kind);
+      await expectRefusal({ keytab: alice, service: "host/other" }, "the server rejected", kind);
     }
   });
 

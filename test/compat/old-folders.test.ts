@@ -29,7 +29,7 @@ async function write(address: string, root: string): Promise<void> {
   const acl = [{ perms: 31, id: { scheme: "auth", id: "" } }];
   await client.create(`${root}/mine`, "été", { acl });
   await client.setAcl(`${root}/null`, [{ perms: 1, id: { scheme: "ip", id: "127.0.0.1" } }]);
-  await expect(client.create(root)).rejects.toThrow("exists already");
+  await expect(client.create(root)).rejects.toThrow("already exists");
   const many = Array.from({ length: 60 }, (_, index) => `${root}/many-${index}`);
   await Promise.all(many.map((path) => client.create(path, "once")));
   await Promise.all(many.map((path) => client.setData(path, "again")));

@@ -280,7 +280,7 @@ for (const kind of ["ensemble", "apache"] as const) {
       expect(new Set(await beliefs)).toEqual(new Set(["false"]));
       for (const { ours } of all) await expect(ours.ask("write")).rejects.toThrow("Cannot commit");
       for (const { path } of queues)
-        await expect(peers.ours.ask(path, "done")).rejects.toThrow("does not have the item");
+        await expect(peers.ours.ask(path, "done")).rejects.toThrow("no longer holds the item");
       expect(await drain(queues[0]!)).toEqual(["next"]);
 
       const busy = new Queue(client, "/ours/busy");

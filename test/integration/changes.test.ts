@@ -273,7 +273,7 @@ test("what cannot be followed is an error, and a closed client or a signal ends 
   expect(await codeOf("/app", { after, history: "another" })).toBe("otherHistory");
   expect(await codeOf("/zookeeper", {})).toBe("badArguments");
   expect(() => client.changes("/app", { after: 5 as never })).toThrow(/bigint/u);
-  expect(() => client.changes("/app", { zxid: after } as never)).toThrow(/is 'after'/u);
+  expect(() => client.changes("/app", { zxid: after } as never)).toThrow(/'after' instead/u);
   let beats = 0;
   for await (const { zxid } of client.changes("/app", { after, progressMs: 5 })) {
     if (zxid === after && ++beats === 3) break;

@@ -92,7 +92,7 @@ test("an expired certificate of the command is named", async () => {
 test("a wrong password is reported", async () => {
   const { run } = await start();
   const wrong = "--tls-cert @both --sasl-password-file @wrong";
-  const reason = "the server refused the password of 'bob'";
+  const reason = "the server rejected the password of 'bob'";
   await expect(run("shell", `${wrong} ls /`)).rejects.toThrow(reason);
   await expect(run("export", `${wrong} --exact /`)).rejects.toThrow(reason);
 });

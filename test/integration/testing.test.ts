@@ -145,7 +145,7 @@ test("'config' reaches the server, whose data outlives a restart", async () => {
 
 test.for<[unknown, string]>([
   [3, "'options' is 3"],
-  [{ servers: 0 }, "'servers' is 0: expected a whole number from 1 to 9"],
+  [{ servers: 0 }, "'servers' is 0: expected an integer from 1 to 9"],
   [{ servers: "3" }, `'servers' is "3"`],
   [{ server: 3 }, "(did you mean 'servers'?)"],
   [{ timeoutMs: NaN }, "'timeoutMs' is NaN"],

@@ -31,7 +31,7 @@ export class ChangeSource {
   #gap: { readonly after: bigint; readonly upTo: bigint; readonly servers: string[] } | undefined;
   #after: bigint;
   #history: string | null;
-  /** True if the present server is known to have the request. */
+  /** True if the current server is known to support the changes request. */
   #isProbed = false;
   /** Aborts when there may be more than the last batch had. */
   #alarm = new AbortController();
@@ -64,7 +64,7 @@ export class ChangeSource {
     if (isDrained) await pause(systemTimers, Math.min(maxMs, SLEEP_MS_MAX), this.#alarm.signal);
   }
 
-  /** Repeats a read through outages of any length. */
+  /** Retries a read through outages of any length. */
   patiently<T>(read: () => Promise<T>): Promise<T> {
     return repeatWhilePassing(this.#caller.session, { ...this.#options, forMs: Infinity }, read);
   }
@@ -90,7 +90,7 @@ export class ChangeSource {
       } catch (error) {
         this.#options.signal?.throwIfAborted();
         if (gap === undefined) {
-          // The second refusal at one zxid follows a round in which no server has helped.
+          // A second `tooOld` at the same zxid means that all other servers have been tried.
           if (!hasCode(error, "tooOld") || this.#gap?.after === this.#after) throw error;
           this.#gap = {
             after: this.#after,
@@ -152,7 +152,7 @@ export class ChangeSource {
     return reply;
   }
 
-  /** As a sync, it also tells a server that lags from an ensemble that lacks the position. */
+  /** The probe is a sync, so a lagging server catches up before it checks the position. */
   async #probe(caller: Caller): Promise<void> {
     const path = this.#path;
     const read = (reader: JuteReader): string | null => reader.readString();
@@ -162,7 +162,7 @@ export class ChangeSource {
     });
     if (answer === CHANGES_PROBE.answer) return;
     const server = caller.server ?? "the server";
-    const reason = `${server} is ZooKeeper, or Ensemble up to 0.2.0, and does not send changes`;
+    const reason = `${server} has no change feed: it runs ZooKeeper, or Ensemble 0.2.0 or earlier`;
     throw ZkError.because("unimplemented", FOLLOW, { path, reason });
   }
 }

@@ -13,7 +13,7 @@ import { ChangeSource, FOLLOW } from "./change-source.ts";
 
 /** The changes that one transaction has made in a subtree. */
 export interface ChangeSet {
-  /** Give it as `after` to go on from here. */
+  /** Pass it as `after` to resume from here. */
   readonly zxid: bigint;
   /** The identity of the ensemble's history; null until an Ensemble server has led. */
   readonly history: string | null;
@@ -21,7 +21,7 @@ export interface ChangeSet {
   readonly timeMs: number;
   /** True if it creates the whole subtree as it was at `zxid`, parents first. */
   readonly isSnapshot: boolean;
-  /** True if the loop has left out nodes or changes lately that this client may not read. */
+  /** True if recent nodes or changes were omitted because this client may not read them. */
   readonly hasHidden: boolean;
   readonly changes: readonly Change[];
 }
@@ -51,8 +51,8 @@ export function followChanges(
   options: ChangesOptions,
 ): AsyncGenerator<ChangeSet, void, undefined> {
   checkPath(FOLLOW, reading.path);
-  // A pass has its position under this name, and a snapshot in its place would go unnoticed.
-  const zxid = is.where("none: the option is 'after'", () => false);
+  // A `ChangeSet` calls its position `zxid`. Ignoring that key would silently yield a snapshot.
+  const zxid = is.where("the option 'after' instead", () => false);
   checkOptions(FOLLOW, options, { ...changesRules, ...{ zxid } }, reading.path);
   return changeSets(reading, options);
 }

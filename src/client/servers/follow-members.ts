@@ -14,7 +14,7 @@ import type { ServerAddress } from "./connect-string.ts";
 import { memberAddresses } from "./member-addresses.ts";
 import { probe } from "./probe.ts";
 
-/** The longest pause before a client moves, so that not all move at once. */
+/** The maximum jitter before a client moves, to avoid a thundering herd. */
 const MOVE_MS_MAX = 5000;
 
 /** What following needs of a client. */

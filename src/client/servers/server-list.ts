@@ -1,7 +1,7 @@
 /**
  * Chooses the next server to try, and the pause before the attempt. The servers are shuffled once,
  * so that clients spread over the ensemble, and then tried in turn. Members that the caller did not
- * name come last in each round, because the client may have no way to them.
+ * name come last in each round, because they may be unreachable from the client.
  *
  * Pauses within a round are at most 20 ms, because another server may well be available. Each round
  * that fails doubles the pause before the next round, up to a limit. Random jitter shortens that

@@ -1,11 +1,11 @@
 /**
- * The signs of life of a connection in both directions: when the server was last heard, and when it
- * must be pinged. Times are of the clock of `Session`.
+ * Tracks connection liveness: when the server last sent data, and when the next ping is due. Times
+ * use the clock of `Session`.
  */
 import type { Pace } from "./pace.ts";
 import type { SessionLease } from "./session-lease.ts";
 
-/** The signs of life of one session. */
+/** The heartbeat state of one session. */
 export class Heartbeat {
   readonly #pace: Pace;
   readonly #lease: SessionLease;

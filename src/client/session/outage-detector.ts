@@ -1,9 +1,9 @@
 /**
- * Looks into outages that waiting will not end.
+ * Detects outages that retrying will not resolve.
  *
- * A server refuses a client that has seen a later zxid than its own, in the same way as it refuses
- * all clients without a quorum. If that goes on for a session timeout, a side session asks for the
- * zxid of the ensemble. If it is below the client's even after a sync, the servers have lost data.
+ * A server closes the connection both when it has no quorum and when the client has seen a later
+ * zxid. If that lasts a session timeout, a probe session reads the ensemble's zxid. If it is below
+ * the client's even after a sync, the servers have lost data.
  */
 import { formatAddress } from "../../base/index.ts";
 import { formatHex } from "../../wire/index.ts";
@@ -14,15 +14,15 @@ import type { ConnectionEnd } from "./session-driver.ts";
 import type { Session } from "./session.ts";
 import { SideSession, type SideParts } from "./side-session.ts";
 
-/** The part of the session timeout between two questions to one server. */
+/** The interval between probes of one server, as a fraction of the session timeout. */
 const QUESTION_PART = 1 / 4;
-/** After so many refusals in a row, the program is told even if it has made no request. */
+/** This many consecutive rejections are reported even if no request is pending. */
 const REFUSALS_TO_REPORT = 5;
 
 export interface OutageParts extends SideParts {
   readonly session: Session;
   readonly report: (error: Error) => void;
-  /** Gives up the session, and all that the client has seen. */
+  /** Abandons the session, and resets the last seen zxid. */
   readonly beginAnew: (cause: ZkError) => void;
 }
 
@@ -77,7 +77,7 @@ export class OutageDetector {
     if (zxid === null || zxid >= session.lastZxidSeen || !isSameOutage) return;
     const message =
       `The servers have lost data: ${address} is at zxid ${formatHex(zxid)}, and this client ` +
-      `has seen ${formatHex(session.lastZxidSeen)}. Versions and fencing tokens begin again`;
+      `has seen ${formatHex(session.lastZxidSeen)}. Versions and fencing tokens may repeat`;
     beginAnew(new ZkError("dataInconsistency", message));
   }
 }

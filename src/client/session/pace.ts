@@ -1,4 +1,4 @@
-/** How often a client checks its connection. All numbers are parts of the session timeout. */
+/** Heartbeat and reconnect intervals, as fractions of the session timeout. */
 
 export interface Pace {
   /** An idle client sends a ping after this time. */
@@ -11,7 +11,7 @@ export interface Pace {
   readonly backoff: number;
 }
 
-/** ZooKeeper's pings. Two pauses between syncs span the delay of a follower's report. */
+/** ZooKeeper's ping timing. Two sync intervals cover a follower's reporting delay. */
 const relaxed: Pace = { ping: 1 / 3, silence: 2 / 3, sync: 1 / 7, backoff: 1 / 6 };
 
 /**

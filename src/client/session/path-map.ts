@@ -10,7 +10,7 @@ const ENTRIES_MIN = 8;
 const TEXT_BYTES_MIN = 256;
 /** UTF-8 needs at most so many bytes for a unit of a string. */
 const UNIT_BYTES_MAX = 3;
-/** Others may choose the paths, so they must not know which ones collide. */
+/** Random, to resist hash flooding with chosen paths. */
 const SEED = Math.floor(Math.random() * 2 ** 32);
 
 export class PathMap<Value extends object> {
@@ -21,7 +21,7 @@ export class PathMap<Value extends object> {
   /** Entries plus one, by the hash of their path, with linear probing. At least half are 0. */
   #index = new Uint32Array(2 * ENTRIES_MIN);
   #size = 0;
-  /** The end of the path that was looked for last. It follows those of the entries. */
+  /** The end of the last lookup key, which is stored in `#text` after the entries' paths. */
   #soughtEnd = 0;
 
   get size(): number {

@@ -1,7 +1,7 @@
 /**
- * Takes a client that accepts read-only servers to one, and back. Such a server refuses a session
- * that a quorum has opened, so the client gives that up after a session timeout without a server.
- * While the client only reads, it asks the servers in turn whether they accept writes.
+ * Falls back to a read-only server, and returns from it. Such a server rejects sessions opened by a
+ * quorum, so the client abandons its session after being disconnected for a session timeout. While
+ * read-only, it polls the servers in turn for one that accepts writes.
  */
 import type { Timers } from "../../system/index.ts";
 import type { ServerAddress } from "../servers/connect-string.ts";
@@ -10,7 +10,7 @@ import type { Transport } from "../transport/transport.ts";
 import type { SessionDriver } from "./session-driver.ts";
 import type { Session } from "./session.ts";
 
-/** Milliseconds between two questions for a server that accepts writes. */
+/** The polling interval, in milliseconds. */
 const SEARCH_MS = 1000;
 
 /** What the fallback needs of a client. */

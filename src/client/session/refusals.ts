@@ -1,6 +1,6 @@
 /**
- * Recognises a server that accepts the session, but will not serve it: for want of a login, or for
- * a quota on connections. It answers the first request with that error, and closes the connection.
+ * Detects a server that accepts the session, but fails the first request and closes the connection,
+ * because authentication is required or a connection quota is exceeded.
  */
 import { ErrorCode, Xid, type ReplyHeader } from "../../wire/index.ts";
 

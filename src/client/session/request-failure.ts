@@ -38,7 +38,7 @@ export function failureOf(
 
 const lostOnTheirWay = new WeakSet<ZkError>();
 
-/** Whether `failure` is that of a request that was sent, and whose connection then ended. */
+/** Whether the request was in flight when its connection was lost. */
 export function wasLostOnItsWay(failure: ZkError): boolean {
   return lostOnTheirWay.has(failure);
 }
@@ -61,7 +61,7 @@ export function failSent(queue: RequestQueue, cause: Error | null): SessionEffec
 /** Fails the requests of a connection that the server has refused to serve with `err`. */
 export function failRefused(queue: RequestQueue, err: number): SessionEffect[] {
   const { code } = ZkError.fromReply(err, "", undefined);
-  // A quota on nodes has the same code, and then the connection may have ended by chance.
+  // A znode quota has the same code, in which case the disconnect may be a coincidence.
   const mayBeDone = code === "quotaExceeded";
   return queue
     .takeSent(() => false)
@@ -82,7 +82,7 @@ export function longReplyFailure(request: SessionRequest, bytes: number, max: nu
   const reason = `the reply has ${bytes} bytes, at most ${max} are allowed`;
   return ZkError.because("marshallingError", action, {
     path,
-    reason: `${reason} (the limit replyBytesMax)`,
+    reason: `${reason} (replyBytesMax)`,
     outcomeUnknown: !isRead(request),
   });
 }
@@ -97,8 +97,8 @@ export function overdueFailure(
   waitedMs: number,
   cause: Error | null,
 ): ZkError {
-  const last = cause === null ? "" : ` (the last attempt: ${cause.message})`;
-  const reason = `no server was reached within ${waitedMs} ms${last}`;
+  const last = cause === null ? "" : ` (last error: ${cause.message})`;
+  const reason = `no server was reachable within ${waitedMs} ms${last}`;
   return ZkError.because("connectionLoss", action, { path, reason, cause: cause ?? undefined });
 }
 

@@ -1,7 +1,7 @@
 /**
- * Finds out whether a request was lost for its size. A server closes the connection at a request
- * above its `jute.maxbuffer`, and does not tell that limit. So the failure of a request that is
- * larger than all that the connection has carried waits until a side session has tried that size.
+ * Detects oversized requests. A server silently closes the connection when a request exceeds its
+ * `jute.maxbuffer`. So if a lost request is larger than any that succeeded on the connection, its
+ * error is delayed until a probe session has tested that size.
  */
 import { formatAddress } from "../../base/index.ts";
 import type { ServerAddress } from "../servers/connect-string.ts";
@@ -36,7 +36,7 @@ export class RequestLimit {
     this.#parts = parts;
   }
 
-  /** Returns the error of a request that would cost all others their connection; else null. */
+  /** Returns an error if the request is known to make the server disconnect; else null. */
   refusalOf(request: SessionRequest): ZkError | null {
     if (requestBytesOf(request) < this.#refused.bytes) return null;
     const isKnown = this.#parts.timers.monotonicMs() < this.#refused.untilMs;
@@ -99,7 +99,7 @@ export class RequestLimit {
     const { server, bytes } = this.#refused;
     const reason =
       `the request has ${requestBytesOf(request)} bytes, and ${server} closes the connection ` +
-      `at ${bytes}: its limit, jute.maxbuffer, is lower`;
+      `at ${bytes} bytes, which exceeds its jute.maxbuffer`;
     const { action, path } = request;
     const outcomeUnknown = cause?.outcomeUnknown ?? false;
     return ZkError.because("badArguments", action, { path, reason, cause, outcomeUnknown });

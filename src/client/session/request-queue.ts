@@ -24,7 +24,7 @@ interface SentEntry extends Entry {
 
 export const REQUEST_HEADER_BYTES = 8;
 const XID_MAX = 0x7fffffff;
-/** A request that no connection survives is not sent again and again. */
+/** Limits the retries of a request that breaks every connection. */
 const SENDS_MAX = 3;
 
 /** Returns the size of a request, as a server's limit counts it. */
@@ -51,7 +51,7 @@ export class RequestQueue {
     if (requestBytesOf(request) > requestBytesMax) {
       const reason =
         `the request has ${requestBytesOf(request)} bytes, ` +
-        `at most ${requestBytesMax} are allowed (the limit requestBytesMax)`;
+        `at most ${requestBytesMax} are allowed (requestBytesMax)`;
       return ZkError.because("badArguments", action, { path, reason });
     }
     const hasRoom =
@@ -109,7 +109,7 @@ export class RequestQueue {
   takeAnswered(xid: number): { readonly request: SessionRequest; readonly submittedMs: number } {
     const first = this.#sent.peek();
     if (first?.xid !== xid) {
-      const expected = first === undefined ? "no reply is due" : `the next is ${first.xid}`;
+      const expected = first === undefined ? "no request is pending" : `expected ${first.xid}`;
       throw new WireError("bad-value", `Cannot accept reply to request ${xid}: ${expected}`);
     }
     this.#sent.shift();

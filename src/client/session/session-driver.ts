@@ -1,6 +1,6 @@
 /**
  * Drives a session: opens connections until the session has ended, passes bytes and the time to it,
- * and carries out its to-do lists. Effects are delivered in order. A watch event or a state change
+ * and carries out its pending work. Effects are delivered in order. A watch event or a state change
  * that follows a reply waits until the code that awaits the reply has run, so that this code sees
  * the reply first.
  */
@@ -37,18 +37,18 @@ export interface SessionDriverParts {
 }
 
 /**
- * Pauses before the attempts to move to a server. It refuses a client that has seen more than the
- * server itself has, and it may be a few milliseconds behind.
+ * Delays before each attempt to move to a server. It may lag by a few milliseconds, and rejects a
+ * client that has seen a later zxid.
  */
 const MOVE_DELAYS_MS = [0, 20, 50, 100];
 
 /**
- * The least time between two accepted connections of a client with a token. A server that skips the
- * token accepts the session before it closes, so the pauses after failures do not apply.
+ * The minimum reconnect interval for a client with a token. A server that skips the token accepts
+ * the session before it disconnects, so the usual backoff does not apply.
  */
 const TOKEN_PAUSE_MS = 200;
 
-/** The pause for each server in a row that has refused to serve the session, and its limit. */
+/** The backoff per consecutive rejection of the session, and its maximum. */
 const REFUSAL_PAUSE_MS = 100;
 const REFUSAL_PAUSE_MS_MAX = 2000;
 
@@ -207,7 +207,7 @@ export class SessionDriver {
     });
   }
 
-  /** Carries out the to-do lists of the session. */
+  /** Performs the session's pending I/O and effects. */
   #pump(): void {
     for (;;) {
       const { bytes, drop, effects } = this.#parts.session.ready();

@@ -1,20 +1,19 @@
 /**
- * The time until which the ensemble is certain to keep a session. Times are of the clock of
- * `Session`.
+ * The time until which a session is guaranteed not to expire. Times use the clock of `Session`.
  *
- * Only the leader ends sessions. A follower reports its clients' requests to it every half tick,
- * which is at most a quarter of a session timeout. A follower that is cut off reports nothing, but
- * still answers pings and reads for a while. So a request counts only when the leader has answered
- * a sync that was made a quarter of the timeout later, on the same connection.
+ * Only the leader expires sessions. A follower reports client activity to it every half tick, which
+ * is at most a quarter of a session timeout. A partitioned follower reports nothing, but still
+ * answers pings and reads for a while. So a request extends the lease only once the leader has
+ * answered a sync sent a quarter of the timeout later, on the same connection.
  */
 
-/** Part of the session timeout within which a follower reports a request. */
+/** Fraction of the session timeout within which a follower reports a request. */
 const REPORT_PART = 1 / 4;
-/** Part of the session timeout that is left out, for late timers and clocks that drift. */
+/** Safety margin for late timers and clock drift, as a fraction of the session timeout. */
 const MARGIN_PART = 1 / 16;
-/** Part of the session timeout within which further answers are not recorded. */
+/** At most one reply is recorded per this fraction of the session timeout. */
 const SAMPLE_PART = 1 / 32;
-/** The least part of the session timeout that a server has for an answer. */
+/** The minimum reply timeout, as a fraction of the session timeout. */
 const PATIENCE_PART_MIN = 1 / 16;
 
 /** The lease of one session. */

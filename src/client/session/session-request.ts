@@ -57,7 +57,7 @@ export type SessionEffect =
   | { readonly type: "auth"; readonly entry: AuthEntry; readonly failure: ZkError | null }
   | { readonly type: "watch"; readonly watchers: readonly Watcher[]; readonly event: WatchEvent };
 
-/** The to-do list of a session; see `Session.ready`. */
+/** The pending work of a session; see `Session.ready`. */
 export interface SessionReady {
   /** Bytes to send on the current connection, or null. */
   readonly bytes: Buffer | null;

@@ -27,7 +27,7 @@ export class SessionSignal {
     this.#timers = timers;
   }
 
-  /** A signal that has not aborted, unless there is no session that is certain to live. */
+  /** The signal. It is already aborted if the session lease is not valid. */
   get current(): AbortSignal {
     if (!this.#session.lease.needsSyncs) void this.#keepSyncing();
     this.check();
@@ -78,5 +78,5 @@ export class SessionSignal {
 }
 
 function mayHaveEnded(): ZkError {
-  return new ZkError("sessionExpired", "The session has ended, or may have ended");
+  return new ZkError("sessionExpired", "The session has ended or may have expired");
 }

@@ -10,7 +10,7 @@ import type { SessionEffect, SessionRequest } from "./session-request.ts";
 import { SET_WATCHES_BYTES_MAX, chunkSetWatches } from "./set-watches.ts";
 import { WatchTable, readWatchEvent } from "./watch-table.ts";
 
-/** Requests with so many bytes of paths are below the lowest limit that a server can have. */
+/** A request with this many path bytes fits the lowest possible `jute.maxbuffer`. */
 const SET_WATCHES_BYTES_MIN = 512;
 
 /** Watches, and which of their events the client may have missed. */

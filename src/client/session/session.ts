@@ -100,7 +100,7 @@ export class Session {
     return this.identity.lastZxidSeen;
   }
 
-  /** What has ended the session, if there is more to say than its state does. */
+  /** The error that ended the session, if any. */
   get endCause(): Error | undefined {
     return this.#ending?.cause;
   }
@@ -188,7 +188,7 @@ export class Session {
     if (this.#state === "disconnected" && this.#options.renewSession) this.#expire();
   }
 
-  /** Gives up the session and all that it has seen, because the servers have lost their data. */
+  /** Abandons the session and resets the last seen zxid, because the servers lost data. */
   beginAnew(cause: ZkError): void {
     if (this.#phase !== "idle" && this.#phase !== "handshake") return;
     this.identity.lastZxidSeen = 0n;
@@ -241,7 +241,7 @@ export class Session {
     } else if (this.#phase === "active") {
       const silentMs = this.#heartbeat.silentMs(nowMs, this.#queue.oldestSentMs());
       if (silentMs !== null) {
-        this.#disconnect(`the server was silent for ${Math.round(silentMs)} ms`);
+        this.#disconnect(`the server did not respond for ${Math.round(silentMs)} ms`);
       } else if (nowMs >= this.#heartbeat.pingDueMs(this.#writer.lastWriteMs)) {
         this.#writer.ping(nowMs);
         this.#heartbeat.pinged(nowMs);
@@ -266,7 +266,7 @@ export class Session {
    * one after the other.
    */
   ready(): SessionReady {
-    if (this.#isLeaving && !this.#queue.awaitsReply) this.#disconnect("the client moves");
+    if (this.#isLeaving && !this.#queue.awaitsReply) this.#disconnect("switching servers");
     const effects = this.#effects;
     if (effects.length > 0) this.#effects = [];
     return { bytes: this.#writer.take(), drop: this.#drop, effects };
@@ -339,7 +339,7 @@ export class Session {
   #onAuthReply(err: number): void {
     const entry = this.credentials.answered();
     if (entry === undefined) {
-      this.#disconnect("the server answered credentials that were not sent");
+      this.#disconnect("unexpected authentication reply");
     } else if (err === ErrorCode.ok) {
       this.#effects.push({ type: "auth", entry, failure: null });
     } else {

@@ -1,6 +1,6 @@
 /**
- * A short session of its own with one server. A server closes a connection without a word for
- * several reasons, and harmless requests on the side tell them apart. The client's session goes on.
+ * A short-lived probe session with one server. Servers close connections silently for several
+ * reasons, and read-only probes distinguish them without affecting the client's session.
  */
 import type { Random } from "../../base/index.ts";
 import type { Timers } from "../../system/index.ts";
@@ -17,7 +17,7 @@ import { SessionDriver } from "./session-driver.ts";
 import type { SessionOptions } from "./session-request.ts";
 import { Session } from "./session.ts";
 
-/** What side sessions share with the client's session. */
+/** What probe sessions share with the client's session. */
 export interface SideParts {
   readonly timers: Timers;
   readonly random: Random;
@@ -29,7 +29,7 @@ export interface SideParts {
 /** The bytes of an `exists` besides the name in its path: length, slash and the watch's flag. */
 const EXISTS_BYTES = REQUEST_HEADER_BYTES + 4 + 1 + 1;
 
-/** Answers one question, and ends. It gives up when an attempt to connect fails. */
+/** Runs one probe and closes. It does not retry a failed connection attempt. */
 export class SideSession {
   readonly #session: Session;
   readonly #driver: SessionDriver;
@@ -69,8 +69,8 @@ export class SideSession {
   }
 
   /**
-   * Resolves with true if the server serves, but closes each connection on which a read of `bytes`
-   * comes. The session sends a read three times.
+   * Resolves with true if the server is serving, but disconnects on a read request of size `bytes`.
+   * The session tries the read three times.
    */
   async refuses(bytes: number): Promise<boolean> {
     try {

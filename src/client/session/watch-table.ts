@@ -176,7 +176,7 @@ export class WatchTable {
   }
 
   /**
-   * Removes one watcher of a path, without a word to the server; later events do not reach it.
+   * Removes one watcher of a path, without notifying the server; later events do not reach it.
    * Returns the kinds of watches that have no watcher any more.
    */
   forget(path: string, watcher: Watcher): WatchKind[] {

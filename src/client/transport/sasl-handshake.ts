@@ -64,7 +64,7 @@ export class SaslHandshake {
     const { initiator, description } = this.#login;
     const { xid, err } = readReplyHeader(reader);
     if (REFUSALS.includes(err)) {
-      throw new SaslError(`the server refused ${description}; its log has the reason`);
+      throw new SaslError(`the server rejected ${description}; check the server log`);
     }
     if (xid !== XID || err !== ErrorCode.ok) {
       throw new WireError("bad-value", `expected a SASL reply, found xid ${xid} with error ${err}`);
@@ -72,8 +72,8 @@ export class SaslHandshake {
     const challenge = reader.readBuffer();
     if (initiator.isComplete) this.#continueWith(null);
     else if (challenge !== null) this.#continueWith(initiator.step(challenge));
-    // Such a server would serve the client, but not as the user that it wants to be.
-    else throw new SaslError(`the server has no SASL, or refused ${description}`);
+    // Such a server would serve the client, but unauthenticated.
+    else throw new SaslError(`the server has SASL disabled, or rejected ${description}`);
   }
 
   /** Sends the next message. Null ends the handshake. */

@@ -51,7 +51,7 @@ export class SaslTransport implements Transport {
     const waitMs = Math.ceil(this.#parts.connectTimeoutMs / 2);
     // The request to the KDC goes on, so a late ticket serves a later attempt.
     const cancelTimer = this.#parts.timers.start(waitMs, () => {
-      const reason = `no KDC gave a ticket within ${waitMs} ms`;
+      const reason = `no KDC issued a ticket within ${waitMs} ms`;
       this.#fail(link, new SaslError(reason, { isTemporary: true }), "connectionLoss");
     });
     const link: Link = { server, handlers, cancelTimer, inner: null, isClosed: false };
@@ -96,7 +96,7 @@ export class SaslTransport implements Transport {
     if (link.isClosed) return;
     close(link);
     const [server, reason] = [formatAddress(link.server), ZkError.from(cause).message];
-    this.#parts.logger.warn("Client cannot log in", { server, reason });
+    this.#parts.logger.warn("Client authentication failed", { server, reason });
     link.handlers.closed(ZkError.because(code, `log in to ${server}`, { reason, cause }));
   }
 }

@@ -16,8 +16,8 @@ import { nodeTransport, openSocket, tlsTransport, type TlsOptions } from "./tran
 import type { TransportConnection, TransportHandlers } from "./transport.ts";
 
 /**
- * What a server is. Only one that `feeds` may get the request for a feed: the others would warn of
- * it, and leave its session behind.
+ * The server type. Request a feed only from one that `feeds`: the others would log a warning and
+ * leak the session.
  */
 export type ServerKind = "feeds" | "older" | "zookeeper" | "unknown";
 

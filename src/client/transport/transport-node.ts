@@ -14,7 +14,7 @@ import type { Transport, TransportConnection, TransportHandlers } from "./transp
 const CLOSE_MS_MAX = 1000;
 
 /**
- * TLS settings: Node's, of which `ca` (who may sign the servers' certificates), `cert`, `key` and
+ * TLS settings: Node's, of which `ca` (the trusted CA certificates), `cert`, `key` and
  * `passphrase` (the client's own certificate) or `pfx` matter most. PEM text, not file names.
  */
 export interface TlsOptions extends SecureContextOptions {
@@ -52,9 +52,9 @@ export function openSocket(
 
 /** @throws Error when Node cannot use the keys, certificates or ciphers. */
 export function checkTlsOptions(options: TlsOptions): void {
-  // Node takes any other text for a list without a certificate, and then trusts no server.
+  // Node treats non-PEM text as an empty CA list, and then trusts no server.
   const isName = (ca: unknown): boolean => typeof ca === "string" && /^[^\n]{1,999}$/u.test(ca);
-  if ([options.ca].flat().some(isName)) throw new Error("'ca' must be PEM text, not a file's name");
+  if ([options.ca].flat().some(isName)) throw new Error("'ca' must be PEM text, not a file name");
   loadTls().createSecureContext(options);
 }
 

@@ -10,7 +10,7 @@ import type { AuthEntry } from "../session/session-request.ts";
 import { ZkError } from "../zk-error.ts";
 import type { Transport } from "./transport.ts";
 
-/** Servers accept a token for this long after its end. */
+/** Servers accept a token for this long after it expires. */
 const CLOCK_TOLERANCE_MS = 60_000;
 
 /** The credentials of a session, with the token that the file had at the last connection. */

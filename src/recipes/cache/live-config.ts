@@ -1,6 +1,6 @@
 /**
- * Configuration in one node, parsed and checked. A value that does not pass is reported, and the
- * program keeps the one that it has.
+ * Configuration in one node, parsed and validated. An invalid value is reported, and the last valid
+ * one stays in use.
  */
 import { ZkError, callGuarded, checkArgument, checkOptions, is } from "../../client/index.ts";
 import type { EnsembleClient, RequestOptions } from "../../client/index.ts";
@@ -78,7 +78,7 @@ export class LiveConfig<T> implements Disposable {
 
   /** The newest valid value. */
   get value(): T {
-    if (this.#current === null) throw new ZkError("noNode", `'${this.path}' has had no value`);
+    if (this.#current === null) throw new ZkError("noNode", `'${this.path}' has no value yet`);
     return this.#current.value;
   }
 
@@ -128,7 +128,7 @@ export class LiveConfig<T> implements Disposable {
     // Sent one after the other, so the watch is set before the data is read.
     const watching = orNull(this.#client.exists(this.path, { watch: wake }), "noAuth");
     const reading = orNull(this.#client.getData(this.path), "noNode").catch((error: unknown) => {
-      // The next look may find usable data again.
+      // The next read may find usable data again.
       if (this.#current === null || !isRefusal(this.#client, error)) throw error;
       const isKnown = this.#mzxid === null && String(error) === String(this.#problem);
       this.#mzxid = null;
@@ -144,7 +144,7 @@ export class LiveConfig<T> implements Disposable {
       else if (this.#options.fallback !== undefined) this.#use(this.#options.fallback);
       else throw ZkError.withCode("noNode", "read the configuration", { path: this.path });
     } catch (error) {
-      // A parser that reads other znodes can fail transiently, so the next look parses again.
+      // A parser that reads other znodes can fail transiently, so the next read parses again.
       if (error instanceof ZkError && !isRefusal(this.#client, error)) this.#mzxid = null;
       this.#report(error);
     }

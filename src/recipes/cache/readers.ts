@@ -1,4 +1,4 @@
-/** The loops of a program over the events of a recipe. They end when the recipe does. */
+/** Async iterators over a recipe's events. They end with the recipe. */
 import { EventStream } from "../../client/index.ts";
 import { onAbort, type Lifetime } from "../lifetime.ts";
 

@@ -46,8 +46,8 @@ export interface TreeCacheOptions extends RequestOptions {
 }
 
 /**
- * A cache of a subtree. Each node in it only ever moves forward to newer states. Two nodes may be
- * from different moments. Nodes that this client cannot read are missing; see `problems`.
+ * A subtree cache. Each node only moves to newer states, but the cache is not a consistent
+ * snapshot. Nodes that this client cannot read are missing; see `problems`.
  */
 export class TreeCache implements Disposable {
   readonly path: string;
@@ -123,8 +123,8 @@ export class TreeCache implements Disposable {
   }
 
   /**
-   * The nodes that are missing, or whose children may be, each with the reason: it is too large, or
-   * this client may not read it. The client's `onError` is told of each.
+   * Nodes that are missing or may have missing children, with the reason: too large, or no read
+   * permission. Each is also reported to the client's `onError`.
    */
   get problems(): ReadonlyMap<string, unknown> {
     return this.#bad.problems;
@@ -224,7 +224,7 @@ export class TreeCache implements Disposable {
       );
     } catch (error) {
       if (!hasCode(error, "unimplemented")) throw error;
-      const reason = "it needs persistent watches, which servers have since ZooKeeper 3.6";
+      const reason = "persistent watches require ZooKeeper 3.6 or later";
       throw ZkError.because("unimplemented", "cache", { path: this.path, reason, cause: error });
     }
   }
@@ -256,7 +256,7 @@ export class TreeCache implements Disposable {
     }
   }
 
-  /** Returns a node, and with `isDeep` the names of its children, as far as they can be had. */
+  /** Reads a node, and with `isDeep` its child names, skipping what is unreadable. */
   async #fetch(path: string, isDeep: boolean): Promise<[DataAndStat | null, string[]]> {
     const client = this.#client;
     let problem: unknown = null;

@@ -1,7 +1,7 @@
 /**
- * Decides which member of a partitioner gets which item. Each member publishes the items that it
- * names, so that a rolling release can add and remove some. Members that name the same items get
- * the shares that kazoo gives them.
+ * Assigns a partitioner's items to its members. Each member publishes its item list, so that a
+ * rolling deployment can add and remove items. With identical lists, the assignment matches
+ * kazoo's.
  */
 import { ZkError, type EnsembleClient } from "../../client/index.ts";
 import { joinPath } from "../../wire/index.ts";
@@ -12,7 +12,7 @@ import { inAnySession, isRefusal, orNull, pauseBeforeRetry } from "../retry.ts";
 
 /** A longer list is not published. */
 const LIST_BYTES_MAX = 512 * 1024;
-/** How long the others get to take their items before one counts as left over. */
+/** How long other members have to lock their items before one is reported as unowned. */
 const GRACE_MS = 10_000;
 
 export class Division {
@@ -30,7 +30,7 @@ export class Division {
     return joinPath(joinPath(this.#path, "locks"), item);
   }
 
-  /** Returns null if the list cannot be published. The member then counts as one of kazoo. */
+  /** Returns null if the list cannot be published. The member is then treated like kazoo's. */
   async publish(member: string, signal: AbortSignal): Promise<KeptNode | null> {
     const list = Buffer.from(this.#items.join("/"));
     if (list.length > LIST_BYTES_MAX) return null;
@@ -100,8 +100,8 @@ export class Division {
     if (left.length === 0 || turn.aborted) return;
     const context = { action: "share the items of", path: this.#path };
     const reason =
-      `nobody has ${left.length} of them (${left.slice(0, 10).join(", ")}). A member that does ` +
-      "not publish its items may name others, or not have left its former share";
+      `no member owns ${left.length} of them (${left.slice(0, 10).join(", ")}). A member that ` +
+      "does not publish its items may have a different list, or still hold its previous share";
     const error = ZkError.because("badArguments", context.action, { path: this.#path, reason });
     this.#client.reportError(error, context);
   }
@@ -115,7 +115,7 @@ function idOf(name: string): string {
   return name.slice(name.indexOf("-") + 1);
 }
 
-/** Python's order of texts. */
+/** Python's string order. */
 function byCodePoint(one: string, other: string): number {
   return Buffer.compare(Buffer.from(one), Buffer.from(other));
 }

@@ -1,6 +1,6 @@
 /** The nodes of a group's members as other clients write them. */
 
-/** Whose nodes a group shares. */
+/** The library whose znode layout a group uses. */
 export type GroupLayoutName = "curator" | "kazoo" | "kazoo-shallow";
 
 interface GroupLayout {

@@ -1,5 +1,5 @@
 /**
- * Programs that know of each other. Each member has an ephemeral node, which says who it is. With
+ * Group membership. Each member registers an ephemeral node that identifies it. With
  * the layout "curator", a group is shared with Curator's `GroupMember`; with "kazoo", with kazoo's
  * `Party`; with "kazoo-shallow", with its `ShallowParty`.
  */
@@ -15,7 +15,7 @@ import { groupLayouts, type GroupLayoutName } from "./group-layouts.ts";
 
 /** Options of a `Group`. */
 export interface GroupOptions {
-  /** Whose groups to share. @default "curator" */
+  /** The library to interoperate with. @default "curator" */
   readonly layout?: GroupLayoutName;
 }
 
@@ -54,7 +54,7 @@ export class Group {
     checkArgument("register a member", "id", id, this.#layout === "kazoo" ? is.text : is.name);
     checkArgument("register a member", "data", data, is.optional(is.data));
     if (this.#layout === "kazoo" && data !== undefined) {
-      const reason = 'members of the layout "kazoo" have no data but their id';
+      const reason = 'the "kazoo" layout does not support member data';
       throw ZkError.because("badArguments", "register in", { path: this.path, reason });
     }
     const { nameOf, writesId } = groupLayouts[this.#layout];

@@ -1,7 +1,7 @@
 /**
- * Divides items among the programs that take part, and divides them again when programs come or go.
- * Each item has a lock, which its holder keeps until it has finished with it, so no two programs
- * ever have one item. Shared with kazoo's `SetPartitioner`: same nodes, same division.
+ * Distributes items among processes, and rebalances when they join or leave. Each item has a lock,
+ * held until its owner has finished, so an item never has two owners. Compatible with kazoo's
+ * `SetPartitioner`: same nodes, same assignment.
  */
 import { checkArgument, checkOptions, is } from "../../client/index.ts";
 import type { EnsembleClient, RequestOptions } from "../../client/index.ts";
@@ -19,17 +19,17 @@ import { Party } from "./party.ts";
 const SETTLE_MS = 1000;
 const MAKE = "make a Partitioner";
 
-const isIterable = is.where("an array or another iterable, not a list in one string", (value) => {
-  // A string is iterated by its characters, which nobody means who has separated its parts.
+const isIterable = is.where("an array or another iterable, not a delimited string", (value) => {
+  // A string iterates by character, which is a mistake if it contains separators.
   if (typeof value === "string") return !/[\s,;]/u.test(value);
   return Symbol.iterator in (Object(value) as object);
 });
 
 /** Options of a `Partitioner`. */
 export interface PartitionerOptions {
-  /** This member's name, which decides on its place among the others. @default a UUID */
+  /** This member's name, which determines its sort position. @default a UUID */
   readonly id?: string;
-  /** How long no member may have come or gone before the items are divided, in ms. @default 1000 */
+  /** How long the membership must be stable before a rebalance, in ms. @default 1000 */
   readonly settleMs?: number;
 }
 
@@ -37,13 +37,13 @@ export interface PartitionerOptions {
 export interface Share {
   /** In order; may be empty. */
   readonly items: readonly string[];
-  /** Aborts when the items must be divided again, or when one may be lost: finish your work. */
+  /** Aborts on a rebalance, or when an item may be lost: finish your work. */
   readonly signal: AbortSignal;
-  /** The lock of each item, with its token for other systems. */
+  /** The lock of each item, with its fencing token. */
   readonly holds: ReadonlyMap<string, Hold>;
 }
 
-/** Divides items, each of which is the name of one node. An item goes to a member that names it. */
+/** Distributes items, which must be valid znode names. An item goes to a member that lists it. */
 export class Partitioner {
   readonly #client: EnsembleClient;
   readonly #path: string;
@@ -83,7 +83,7 @@ export class Partitioner {
 
   async *#shares(signal: AbortSignal): AsyncGenerator<Share> {
     const partyPath = joinPath(this.#path, "party");
-    // Kazoo does not expect the folder to vanish.
+    // Kazoo does not expect this node to vanish.
     await ensureNode(this.#client, partyPath, signal);
     const name = `${crypto.randomUUID().replaceAll("-", "")}-${this.#id}`;
     // The list comes first, so that whoever sees the member finds it.
@@ -119,7 +119,7 @@ export class Partitioner {
     }
   }
 
-  /** Brings `holds` to just these items. Resolves with false when the turn ends before. */
+  /** Acquires and releases locks to match `items`. Returns false if the turn ends first. */
   async #hold(
     items: readonly string[],
     holds: Map<string, Hold>,

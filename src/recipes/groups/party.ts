@@ -1,6 +1,6 @@
 /**
- * Who takes part in a partitioner, and since when. A turn is the time in which the members stay the
- * same; its signal aborts when it ends.
+ * Tracks a partitioner's membership. A turn is a period of stable membership; its signal aborts
+ * when it ends.
  */
 import type { EnsembleClient } from "../../client/index.ts";
 import { BadNodes } from "../bad-nodes.ts";
@@ -80,7 +80,7 @@ export class Party {
     }
     const members = found.children.sort();
     // Kazoo counts every child, and all members must divide alike.
-    this.#bad.noteForeign(this.#path, members, MEMBER, "gets items, on which nobody works");
+    this.#bad.noteForeign(this.#path, members, MEMBER, "its share stays unprocessed");
     const isSame = members.join("/") === this.#members.join("/");
     this.#members = members;
     if (!isSame) this.endTurn();

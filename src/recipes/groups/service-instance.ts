@@ -1,7 +1,7 @@
 /** The instances of services as Curator's discovery writes them: one JSON object each. */
 import { is, type NodeData, type Rules } from "../../client/index.ts";
 
-/** What a program tells of itself when it registers. */
+/** The registration data of a service instance. */
 export interface NewServiceInstance {
   /** @default a UUID */
   readonly id?: string;
@@ -26,7 +26,7 @@ const isPort = is.where("a port from 0 to 65535, or null", (value) => {
   return value === null || is.integer(0, 65_535)(value, "port") === undefined;
 });
 
-const isJson = is.where("a value that JSON can hold", (value) => {
+const isJson = is.where("a JSON-serializable value", (value) => {
   try {
     return (JSON.stringify(value) as string | undefined) !== undefined;
   } catch {
@@ -62,7 +62,7 @@ export function encodeInstance({ enabled, ...instance }: ServiceInstance): NodeD
   return JSON.stringify({ ...instance, ...rest });
 }
 
-/** Reads an instance; returns null when `data` is none. */
+/** Decodes an instance; returns null if `data` is invalid. */
 export function decodeInstance(data: Buffer | null): ServiceInstance | null {
   let parsed: unknown;
   try {

@@ -80,7 +80,7 @@ export class ServicePool implements Disposable {
   }
 }
 
-/** Returns the instances, without what was none, in the order of their ids. */
+/** Drops the nulls, and sorts the instances by id. */
 export function inOrder(instances: readonly (ServiceInstance | null)[]): ServiceInstance[] {
   return instances
     .filter((instance) => instance !== null)
@@ -92,13 +92,7 @@ interface Candidate {
   readonly hash: number;
 }
 
-/**
- * Chooses one of several for a key, by rendezvous hashing: each pair of a key and an id has a
- * score, and the id with the highest one is chosen. All who know the same ids choose alike. When an
- * id comes or goes, only the keys that it gets or had change their choice.
- *
- * Returns the 32-bit FNV-1a hash of a text.
- */
+/** Returns the 32-bit FNV-1a hash of a text. */
 function hashOf(text: string): number {
   let hash = 0x811c9dc5;
   for (let at = 0; at < text.length; at++) {
@@ -107,7 +101,10 @@ function hashOf(text: string): number {
   return mix(hash);
 }
 
-/** Returns the candidate for this key; null when there are none. */
+/**
+ * Picks a candidate by rendezvous hashing: the id with the highest score for the key wins. Clients
+ * with the same ids agree, and adding or removing an id moves only that id's keys.
+ */
 function chosenFor<T extends Candidate>(key: string, candidates: readonly T[]): T | null {
   const keyHash = hashOf(key);
   let best: T | null = null;

@@ -62,7 +62,7 @@ export class ServiceRegistration implements AsyncDisposable {
     signal?.throwIfAborted();
     const own = { ...changes };
     this.#pending.push(own);
-    // One after the other, so that no change contains an earlier one that is refused.
+    // Serialised, so that an update never includes an earlier one that is then rejected.
     const writing = this.#writing.then(async () => {
       try {
         const enabled = own.enabled ?? (await this.#readEnabled());
@@ -111,7 +111,7 @@ export class Services {
   }
 
   /**
-   * Registers an instance until `remove` is called. It returns by itself when the session is lost.
+   * Registers an instance until `remove` is called. It is registered again after session loss.
    * Waits while another session has an instance with this id.
    *
    * @throws the signal's reason; nothing is left behind then.
@@ -188,7 +188,7 @@ export class Services {
       this.#bad.problems.delete(path);
       return instance;
     }
-    const reason = "its data is no instance of a service";
+    const reason = "its data is not a service instance";
     this.#bad.add(path, ZkError.because("marshallingError", "decode", { path, reason }));
     return null;
   };

@@ -1,6 +1,6 @@
 /**
- * Contests for a hold. Each contender has an ephemeral sequential node, and waits for one of the
- * nodes before its own. Nothing is left behind by a contender that gives up.
+ * Lock acquisition. Each contender creates an ephemeral sequential node, and watches a predecessor.
+ * A contender that gives up deletes its node.
  */
 import { ZkError, createMarked, deleteForSure } from "../../client/index.ts";
 import type { CreatedNode, EnsembleClient, NodeData } from "../../client/index.ts";
@@ -24,10 +24,10 @@ export interface Contest {
 /** Options of waiting for a hold. */
 export interface AcquireOptions {
   /**
-   * Ends the wait. In `run` and in loops it also aborts the signal that the work has got; but to
-   * `run`, `AbortSignal.timeout(ms)` is a limit of the wait alone.
+   * Cancels the wait. In `run` and in loops it also aborts the work's signal, except that `run`
+   * applies `AbortSignal.timeout(ms)` only to the wait.
    *
-   * @default waits without limit
+   * @default no timeout
    */
   readonly signal?: AbortSignal;
 }
@@ -55,13 +55,13 @@ export async function tryToHold(contest: Contest, options: AcquireOptions): Prom
   }
 }
 
-/** Takes part once. "lost": the own node is gone; "taken": it would have to wait. */
+/** Makes one attempt. "lost": the contender's node is gone; "taken": it would have to wait. */
 async function enter(
   contest: Contest,
   signal: AbortSignal | undefined,
   mayWait: boolean,
 ): Promise<Hold | "lost" | "taken"> {
-  // The first use of the signal begins to confirm the session, which must precede the node.
+  // The first use of the signal starts lease confirmation, which must precede the create.
   if (contest.client.sessionSignal.aborted) await pauseBeforeRetry(signal);
   const node = await createContender(contest, signal);
   if (node === null) return "lost";

@@ -17,12 +17,12 @@ import { inOrder, latchLayout, lockLayouts, type Layout } from "./lock-layouts.t
 import { contendersOf, type Participants } from "./participants.ts";
 import { runWhileHeld, type HeldWork } from "./run-while-held.ts";
 
-/** Whose elections to take part in. */
+/** The Curator or kazoo recipe whose znode layout an election uses. */
 export type ElectionLayoutName = "leaderLatch" | "leaderSelector" | "kazoo";
 
 /** Options of an `Election`. */
 export interface ElectionOptions {
-  /** By what name others know this candidate. @default "" */
+  /** The candidate id that other clients see. @default "" */
   readonly id?: string;
   /** @default "leaderLatch" */
   readonly layout?: ElectionLayoutName;
@@ -98,7 +98,7 @@ export class Election {
     return loopOver(client, { action: "lead", path }, options, (signal) => this.#terms(signal));
   }
 
-  /** Returns who leads at the moment; null when there is no candidate. */
+  /** Returns the current leader, or null if there is no candidate. */
   async leader(options: AcquireOptions = {}): Promise<Candidate | null> {
     const signal = signalOf("ask for the leader", options);
     await catchUp(this.#contest.client, signal);
@@ -113,7 +113,7 @@ export class Election {
 
   /**
    * Iterates over the leaders, from the present one until the client is closed; null while there is
-   * no candidate. Leaders of a moment may be left out.
+   * no candidate. Short-lived leaders may be skipped.
    *
    * @throws the signal's reason when it aborts.
    */

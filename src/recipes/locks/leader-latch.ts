@@ -5,7 +5,7 @@ import { signalOf } from "../checks.ts";
 import type { Hold } from "../hold.ts";
 import { Lifetime, whenAborted } from "../lifetime.ts";
 
-/** A candidate. When a term ends, it joins the end of the line by itself. */
+/** A candidate that rejoins the election automatically after each term. */
 export class LeaderLatch implements AsyncDisposable {
   readonly #life: Lifetime;
   readonly #running: Promise<void>;
@@ -27,7 +27,7 @@ export class LeaderLatch implements AsyncDisposable {
     this.#running = this.#run(terms(this.#life.signal));
   }
 
-  /** The present term; null unless this candidate is certain to lead. Release it to step back. */
+  /** The current term, or null unless leadership is certain. Release it to step down. */
   get term(): Hold | null {
     return this.#term?.isHeld === true ? this.#term : null;
   }

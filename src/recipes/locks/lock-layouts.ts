@@ -7,7 +7,7 @@ import type { CreateOptions } from "../../client/index.ts";
 /** How the contenders of one kind take part. */
 export interface Layout {
   readonly library: "Curator" | "kazoo";
-  /** How to create the folder of the nodes. Kazoo creates its folders once, so they must stay. */
+  /** The create mode of parent nodes. Kazoo creates them only once, so they must persist. */
   readonly parents: NonNullable<CreateOptions["parents"]>;
   /** Returns the name of a new contender: its mark, which no other name has, and the rest. */
   readonly newName: () => { readonly mark: string; readonly name: string };
@@ -17,7 +17,7 @@ export interface Layout {
   readonly yieldsTo: (child: string) => boolean;
 }
 
-/** Whose nodes a recipe shares. */
+/** The library whose znode layout a recipe uses. */
 export type LockLayoutName = "curator" | "kazoo";
 
 const READ_OR_WRITE = "__(?:READ|WRIT)__";
@@ -63,7 +63,7 @@ export const latchLayout: Layout = curatorLayout("latch-");
 /** Returns why these contenders would not agree on whose turn it is; null if they do. */
 export function layoutProblem(layout: Layout, children: readonly string[]): string | null {
   if (children.some((child) => USED_UP.test(child))) {
-    return "its sequence numbers are used up; delete the node while nobody uses it";
+    return "its sequence numbers are exhausted; delete the node while it is not in use";
   }
   const foreign = children.find((child) => SEQUENCE.test(child) && !layout.names.test(child));
   return foreign === undefined ? null : foreignProblem(foreign);
@@ -71,7 +71,7 @@ export function layoutProblem(layout: Layout, children: readonly string[]): stri
 
 /** Returns what is wrong when `child` does not belong below a recipe's path. */
 export function foreignProblem(child: string): string {
-  return `'${child}' is of another recipe or layout; all clients of a path must use the same`;
+  return `'${child}' belongs to another recipe or layout; use only one per path`;
 }
 
 /** Returns the last contender before `own` that it has to wait for; null if it has its turn. */

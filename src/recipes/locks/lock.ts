@@ -10,9 +10,9 @@ import { QueuedLock } from "./queued-lock.ts";
 
 /** Options of locks and semaphores. */
 export interface LockOptions {
-  /** What to write into the contender's node, for people who look at it. @default "" */
+  /** Stored in the contender's node, to identify it. @default "" */
   readonly id?: string;
-  /** Whose locks to share. @default "curator" */
+  /** The library to interoperate with. @default "curator" */
   readonly layout?: LockLayoutName;
 }
 
@@ -22,7 +22,7 @@ export function readLockOptions(action: string, options: LockOptions): Required<
   return { id: options.id ?? "", layout: options.layout ?? "curator" };
 }
 
-/** A lock. Its path holds the nodes of those who have it or wait for it, and nothing else. */
+/** A distributed lock. Its path must contain only the nodes of holders and waiters. */
 export class Lock extends QueuedLock {
   constructor(client: EnsembleClient, path: string, options: LockOptions = {}) {
     checkPlace("make a Lock", client, path);

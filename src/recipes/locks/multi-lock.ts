@@ -1,7 +1,4 @@
-/**
- * Several locks at once, all or none. Every client takes them in the order of their paths, so that
- * no two clients wait for each other.
- */
+/** Acquires several locks, all or none. Locks are taken in path order, which prevents deadlock. */
 import { ZkError, checkArgument, is } from "../../client/index.ts";
 import type { EnsembleClient, Transaction, TransactionResult } from "../../client/index.ts";
 import type { AcquireOptions } from "./contend.ts";
@@ -79,7 +76,7 @@ export class MultiLock {
   async acquire(options: AcquireOptions = {}): Promise<MultiHold> {
     for (;;) {
       const hold = await this.#collect((lock) => lock.acquire(options));
-      // A session that ended on the way took the first locks with it.
+      // If the session expired meanwhile, the earlier locks are lost.
       if (hold?.isHeld === true) return hold;
       await hold?.release();
     }
@@ -99,7 +96,7 @@ export class MultiLock {
     return runWhileHeld(() => this.acquire(options), work, options);
   }
 
-  /** Takes one lock after the other; releases them when one is not to be had. */
+  /** Acquires the locks in order, and releases them all if one is unavailable. */
   async #collect(take: (lock: Lock) => Promise<Hold | null>): Promise<MultiHold | null> {
     const holds = new Map<string, Hold>();
     let isComplete = false;

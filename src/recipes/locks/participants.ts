@@ -12,15 +12,15 @@ import { isReader } from "./lock-layouts.ts";
 export interface Participant {
   /** Its option `id`, or what Curator or kazoo has written into its node. */
   readonly id: string;
-  /** Its node. To delete that ends its hold. */
+  /** Its node. Deleting it ends the hold. */
   readonly path: string;
-  /** The token of its hold. One who waits for a permit gets a higher one. */
+  /** The fencing token. A semaphore waiter gets a higher one with its permit. */
   readonly token: bigint;
   /** Whether it is a reader of a `ReadWriteLock`. */
   readonly isReader: boolean;
 }
 
-/** The participants of one moment. A holder may not know yet that it has got or lost its hold. */
+/** A snapshot of the participants. A holder may not know yet that it gained or lost its hold. */
 export interface Participants {
   readonly holders: readonly Participant[];
   /** In the order in which they get their turn. */
@@ -62,7 +62,7 @@ export async function readParticipants(
     for (;;) {
       const { active, waiting } = await readRoster(reader, place);
       const [holders, waiters] = await Promise.all([describe(active), describe(waiting)]);
-      // When all holders have left meanwhile, one who waited has its turn.
+      // If all holders have left meanwhile, a waiter now holds the lock, so read again.
       if (holders.length > 0 || active.names.length === 0) return { holders, waiters };
     }
   });

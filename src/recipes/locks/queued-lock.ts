@@ -1,11 +1,11 @@
-/** What all locks with a queue have in common: to wait for one's turn, to try, and to run work. */
+/** The methods shared by all fair locks. */
 import type { RequestOptions } from "../../client/index.ts";
 import { contend, tryToHold, type AcquireOptions, type Contest } from "./contend.ts";
 import type { Hold } from "../hold.ts";
 import { contendersOf, type Participants } from "./participants.ts";
 import { runWhileHeld, type HeldWork } from "./run-while-held.ts";
 
-/** A lock, or one side of a `ReadWriteLock`. Those who wait get it in the order of their calls. */
+/** A lock, or one side of a `ReadWriteLock`. Waiters acquire it in FIFO order. */
 export class QueuedLock {
   readonly #contest: Contest;
 

@@ -1,6 +1,6 @@
 /**
- * A lock that its holder may take again. What a thread is to Curator's `InterProcessMutex`, the
- * work of `run` is here: with all that it calls, awaits or starts.
+ * A reentrant lock. Where Curator's `InterProcessMutex` is owned by a thread, this one is owned by
+ * the async context of `run`: everything that the work calls, awaits or starts.
  */
 import { AsyncLocalStorage } from "node:async_hooks";
 import { checkArgument, is, type EnsembleClient, type RequestOptions } from "../../client/index.ts";

@@ -6,7 +6,7 @@ import type { LockLayoutName } from "./lock-layouts.ts";
 interface Layout {
   /** Returns the path of the lock. */
   readonly turns: (path: string) => string;
-  /** Returns the folder whose children are the permits in use. */
+  /** Returns the node whose children are the permits in use. */
   readonly permits: (path: string) => string;
   /** Returns the name of a permit that is taken with the lock's node `turn`. */
   readonly nameOf: (turn: string) => string;

@@ -126,7 +126,7 @@ export class Semaphore {
     return inAnySession(client, signal, () => childrenOf(client, path, requestOptions(signal)));
   }
 
-  /** Kazoo writes the limit into the folder, and refuses another one. */
+  /** Kazoo stores the limit in the parent node, and rejects a different one. */
   async #prepare(signal: AbortSignal | undefined): Promise<void> {
     await this.#refuseOtherLayout(signal);
     if (this.#layout !== "kazoo") return;
@@ -181,12 +181,12 @@ export class Semaphore {
     let permit: Hold | null = null;
     try {
       const node = await inAnySession(this.#client, signal, () => this.#create(turn, path, signal));
-      // Of two layouts that come at the same moment, at least one sees the other's node now.
+      // If clients with different layouts race, at least one now sees the other's node.
       const [taken] = await Promise.all([
         this.#list(this.#permits, signal),
         this.#refuseOtherLayout(signal),
       ]);
-      // A client of another make may have gone on without its lock.
+      // A client of another library may have continued after losing its lock.
       const isValid = taken.length <= this.#limit && taken.includes(name);
       permit = node !== null && isValid ? Hold.of(this.#client, node) : null;
       return permit;

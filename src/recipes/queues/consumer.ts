@@ -1,8 +1,8 @@
 /**
- * One attempt to get an item. A lost race for a claim is a transaction on all servers, so consumers
- * do not race: those that find nothing, or lose once, wait in a line. The first of the line takes
- * the first free item, the second the next one, and so on. A claim also deletes its consumer's
- * place, which keeps that order. Only the front of the line watches the queue.
+ * Takes one item. Even a failed claim is a replicated transaction, so consumers avoid a thundering
+ * herd: those that find nothing, or lose once, join a waiting line. The first waiter takes the
+ * first free item, the second the next, and so on. A claim also deletes the waiter's node, which
+ * preserves that order. Only the first few waiters watch the queue.
  */
 import { deleteForSure, type ReadOptions } from "../../client/index.ts";
 import { baseName, joinPath } from "../../wire/index.ts";
@@ -13,9 +13,9 @@ import type { ItemReader } from "./item-reader.ts";
 import { claimItem, type Delivery, type QueuePlace } from "./queue-item.ts";
 import { WAITER_NAME, dueMsOf, postponementsAmong, waitersAmong } from "./queue-layouts.ts";
 
-/** So many consumers watch the queue. */
+/** The number of waiters that watch the queue. */
 const FRONT = 4;
-/** The front of the line is passed when it leaves an item for so long. */
+/** The first waiter is skipped if it leaves an item unclaimed for this long. */
 const STALL_MS = 2000;
 /** The longest sleep before an item is due, because the clock may be set meanwhile. */
 const SLEEP_MS_MAX = 60_000;
@@ -25,29 +25,29 @@ export interface ConsumerParts {
   readonly reader: ItemReader;
   /** Whether the names of items tell when they are due. */
   readonly hasDelays: boolean;
-  /** Runs `attempt`, and creates the folders when it misses them. */
+  /** Runs `attempt`, creating the parent nodes if they are missing. */
   readonly withFolders: <T>(attempt: () => Promise<T>) => Promise<T>;
   readonly signal: AbortSignal | undefined;
 }
 
-/** The queue at one moment. */
+/** A snapshot of the queue. */
 interface Look {
   /** The items without a claim that are due, in their order. */
   readonly due: readonly string[];
   /** How long it takes until another one is due. */
   readonly waitMs: number;
   readonly waiters: readonly string[];
-  /** The nodes that have put an item off, by its name. */
+  /** The postponement nodes, by item name. */
   readonly postponements: ReadonlyMap<string, readonly string[]>;
 }
 
 export class Consumer {
   readonly #parts: ConsumerParts;
-  /** The nodes that it has passed over. */
+  /** Unusable nodes that were skipped. */
   readonly #bad = new Set<string>();
-  /** The name of its place in the line. */
+  /** The name of this consumer's waiter node. */
   #own = "";
-  /** The first of the line with the first item, and since when they are the same. */
+  /** The first waiter and first item, and since when both are unchanged. */
   #stall = { pair: "", sinceMs: 0 };
 
   constructor(parts: ConsumerParts) {
@@ -100,7 +100,7 @@ export class Consumer {
     const delivery = await this.#claim(name, look);
     if (delivery === null) return null;
     this.#own = "";
-    // A consumer that was passed joins the line again when it runs.
+    // A skipped consumer rejoins the line when it resumes.
     if (look.due[rank] === undefined) this.#remove(look.waiters[0]!);
     return delivery;
   }
@@ -124,7 +124,7 @@ export class Consumer {
     });
   }
 
-  /** The whole front may be stopped. So those behind it look now and then, the nearest first. */
+  /** All watching waiters may be stalled, so the others poll, at intervals that grow by rank. */
   #watchLine(ahead: string, rank: number): Promise<void> {
     const { client, claims } = this.#parts.place;
     const path = joinPath(claims, ahead);
@@ -149,7 +149,7 @@ export class Consumer {
     }
   }
 
-  /** Returns how long the first of the line may still leave the first item. */
+  /** Returns the time that the first waiter has left to claim the first item. */
   #stallLeftMs({ due: [item], waiters: [waiter] }: Look): number {
     const pair = `${waiter ?? ""}/${item ?? ""}`;
     if (pair !== this.#stall.pair) this.#stall = { pair, sinceMs: performance.now() };

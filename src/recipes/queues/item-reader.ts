@@ -1,4 +1,4 @@
-/** Reads the nodes of a queue's items. One that cannot be used costs only itself. */
+/** Reads queue items. An unusable node is skipped, and does not block the queue. */
 import { ZkError } from "../../client/index.ts";
 import { isInSubtree, joinPath } from "../../wire/index.ts";
 import { BadNodes } from "../bad-nodes.ts";
@@ -15,7 +15,7 @@ export class ItemReader {
     this.#bad = new BadNodes(place.client, "deliver");
   }
 
-  /** Returns the names of items among all children of their folder. */
+  /** Returns the children that are queue items. */
   itemsAmong(children: readonly string[]): string[] {
     const { layout, items, claims } = this.#place;
     this.#bad.keepOnly(items, children);
@@ -23,7 +23,7 @@ export class ItemReader {
       if (name.startsWith(layout.prefix)) return true;
       const path = joinPath(items, name);
       if (this.#bad.problems.has(path) || isInSubtree(claims, path)) return false;
-      const reason = `the names of items in the queue's layout begin with '${layout.prefix}'`;
+      const reason = `item names in this queue layout must start with '${layout.prefix}'`;
       this.#bad.add(path, ZkError.because("marshallingError", "take", { path, reason }));
       return false;
     });

@@ -7,9 +7,9 @@
  * Each claim also creates and deletes a child of the item, so that the item's `cversion` counts its
  * deliveries. Its data and version stay as they are, for Curator's and kazoo's consumers.
  *
- * Names return when the folder of the items is made again. A transaction cannot ask for a node's
- * `czxid`. It can ask for that count: it creates a sequential child, and deletes the name that it
- * expects. A namesake has a count of 0, since nobody can claim it while the old claim stands.
+ * Item names are reused if the parent node is recreated. A transaction cannot check a `czxid`, but
+ * it can check that count: it creates a sequential child, and deletes the expected name. A new item
+ * with the same name has a count of 0, since nobody can claim it while the old claim exists.
  */
 import {
   MultiError,
@@ -53,13 +53,13 @@ export interface QueuePlace {
 
 /** Options of `QueueItem.done`. */
 export interface DoneOptions extends RequestOptions {
-  /** Operations that are carried out with the item's removal: exactly once for each item. */
+  /** Operations committed atomically with the item's removal: exactly once per item. */
   readonly ops?: readonly TransactionOp[];
 }
 
 /** Options of `QueueItem.release`. */
 export interface ReleaseOptions {
-  /** How long this library's consumers must leave the item alone. @default 0 */
+  /** The redelivery delay for this library's consumers. @default 0 */
   readonly delayMs?: number;
 }
 
@@ -68,11 +68,11 @@ export interface QueueItem extends Content, AsyncDisposable {
   /** The same for each delivery of this item, and different for all other items of the queue. */
   readonly id: string;
   readonly data: Buffer;
-  /** Grows from delivery to delivery. */
+  /** A fencing token that increases with each delivery. */
   readonly token: bigint;
   /**
-   * How often this library has claimed the item, with this time: 1 at first. It is 0 if this client
-   * may not create and delete children of the item.
+   * The number of deliveries by this library, starting at 1. It is 0 if this client may not create
+   * and delete children of the item.
    */
   readonly deliveries: number;
   /** Aborts when the claim has ended or may have ended: another consumer may get the item. */
@@ -86,8 +86,8 @@ export interface QueueItem extends Content, AsyncDisposable {
    */
   done(options?: DoneOptions): Promise<void>;
   /**
-   * Returns the item to its place, unless it is done. Only a wrong option makes it reject, and it
-   * may be called again.
+   * Requeues the item at its position, unless it is done. Idempotent; rejects only for an invalid
+   * option.
    */
   release(options?: ReleaseOptions): Promise<void>;
 }
@@ -133,9 +133,9 @@ export function decodeItem(
 }
 
 /**
- * Claims an item; returns null when it is not to be had.
+ * Claims an item; returns null if it is unavailable.
  *
- * @param spent the names of nodes among the claims that must go with this one.
+ * @param spent the names of nodes among the claims that the same transaction deletes.
  */
 export async function claimItem(
   place: QueuePlace,
@@ -231,7 +231,7 @@ class Claim {
     return { item: withContent(item), hold };
   }
 
-  /** Another consumer may have claimed the item and put it off since this one has looked. */
+  /** Another consumer may have claimed and postponed the item since the last listing. */
   async #isPostponed(signal: AbortSignal | undefined): Promise<boolean> {
     const { client, claims } = this.#place;
     const list = () => childrenOf(client, claims, requestOptions(signal));
@@ -240,7 +240,7 @@ class Claim {
     );
   }
 
-  /** Ends the hold when the item is deleted, because the claim would bar a namesake. */
+  /** Ends the hold if the item is deleted: the claim would block a new item of that name. */
   async #followItem(hold: Hold): Promise<void> {
     const [{ client }, path, { signal }] = [this.#place, this.#item, this.#removal];
     try {
@@ -312,7 +312,7 @@ class Claim {
     const { client, layout } = this.#place;
     const path = this.#item;
     if (this.#isDone) {
-      throw ZkError.because("noNode", "finish", { path, reason: "the item is done already" });
+      throw ZkError.because("noNode", "finish", { path, reason: "the item is already done" });
     }
     const rest = this.#node.messages.slice(1);
     const count = Buffer.alloc(COUNT_BYTES);
@@ -355,7 +355,7 @@ class Claim {
   }
 
   #lost(cause?: unknown): ZkError {
-    const reason = "this consumer does not have the item any more";
+    const reason = "this consumer no longer holds the item";
     return ZkError.because("noNode", "finish", { path: this.#item, reason, cause });
   }
 }

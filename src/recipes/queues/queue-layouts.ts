@@ -3,7 +3,7 @@ import { checkArgument, is } from "../../client/index.ts";
 import { joinPath } from "../../wire/index.ts";
 
 /**
- * Whose queue to share. "curator": `DistributedQueue`, `DistributedPriorityQueue` or
+ * The znode layout. "curator": `DistributedQueue`, `DistributedPriorityQueue` or
  * `DistributedDelayQueue`; "curator-simple": `SimpleDistributedQueue`; "kazoo": `LockingQueue`;
  * "kazoo-simple": `Queue`.
  */
@@ -14,7 +14,7 @@ export type QueueOrder = "fifo" | "priority" | "delay";
 
 /** The nodes of one kind of queue. */
 export interface QueueLayout {
-  /** Returns the folders of the items and of the claims on them. */
+  /** Returns the parent paths of the items and of their claims. */
   readonly folders: (path: string) => readonly [items: string, claims: string];
   /** The beginning of the name of each item. */
   readonly prefix: string;
@@ -26,14 +26,14 @@ export interface QueueLayout {
   readonly decode: (data: Buffer) => Buffer[] | null;
 }
 
-/** Follows the path of a queue in the usual folder of its claims. */
+/** Appended to the queue path to form the default claims path. */
 export const CLAIMS_ENDING = "-claims";
 /** Begins the name of the node that a consumer keeps beside its claim. */
 export const TICKET_PREFIX = "ticket-";
-/** Among the claims: the place of a consumer that waits. It is protected and sequential. */
+/** The name of a waiter's protected sequential node, under the claims path. */
 export const WAITER_NAME = "waiter-";
 const WAITER = /^_c_[\da-f-]{36}-waiter-(-?\d+)$/u;
-/** Among the claims: when an item that was put off is due, and its name. */
+/** Matches a postponement under the claims path: the due time and the item name. */
 const POSTPONEMENT = /^later-([\dA-F]+)-(.+)$/u;
 
 /** Curator's frames: a version, then a mark and a length before each message, then an end mark. */
@@ -79,7 +79,7 @@ export function dueMsOf(name: string): number {
   return Number.parseInt(/\|([\dA-F]+)\|/u.exec(name)?.[1] ?? "0", 16);
 }
 
-/** Whether a child of the claims' folder is one of this library's own nodes. */
+/** Whether a child of the claims path is one of this library's own nodes. */
 export function isBesideClaims(name: string): boolean {
   return name.startsWith(TICKET_PREFIX) || WAITER.test(name) || POSTPONEMENT.test(name);
 }

@@ -23,7 +23,7 @@ export interface QueueOptions {
   readonly layout?: QueueLayoutName;
   /** @default "fifo" */
   readonly order?: QueueOrder;
-  /** The folder of the claims, which is Curator's `lockPath`. @default the path and "-claims" */
+  /** The parent of the claims, which is Curator's `lockPath`. @default the path and "-claims" */
   readonly claimsPath?: string;
   /** `put` fails at about this many items, because consumers list all of them. @default 10000 */
   readonly sizeMax?: number;
@@ -33,7 +33,7 @@ export interface QueueOptions {
 export interface PutOptions extends RequestOptions {
   /** For the order "priority": lower numbers come first. @default 0; in kazoo's layouts 100 */
   readonly priority?: number;
-  /** For the order "delay": how long consumers must leave the item alone. @default 0 */
+  /** For the order "delay": the delivery delay. @default 0 */
   readonly delayMs?: number;
 }
 
@@ -70,11 +70,11 @@ export class Queue {
     const layout = queueLayouts[name];
     const rankOf = layout.ranks[order];
     if (rankOf === undefined) {
-      const reason = `the layout "${name}" has no order "${order}"`;
+      const reason = `the layout "${name}" does not support the order "${order}"`;
       throw ZkError.because("badArguments", "use the queue", { path, reason });
     }
     const [items, claims] = layout.folders(path);
-    const isApart = is.where(`a folder outside '${items}', which has the items`, (value) => {
+    const isApart = is.where(`a path outside '${items}', which holds the items`, (value) => {
       return typeof value !== "string" || !joinPath(value, "").startsWith(joinPath(items, ""));
     });
     checkArgument(MAKE, "claimsPath", options.claimsPath, isApart);
@@ -145,7 +145,7 @@ export class Queue {
 
   /**
    * Takes one item after the other, until the client is closed. One that is not done at the end of
-   * its pass goes back.
+   * its iteration is requeued.
    *
    * @throws the signal's reason. The signal of the present item aborts with it.
    */
@@ -231,7 +231,7 @@ export class Queue {
     return stat?.numChildren ?? 0;
   }
 
-  /** Runs `attempt`, and creates the folders when it misses them. */
+  /** Runs `attempt`, creating the parent nodes if they are missing. */
   async #withFolders<T>(signal: AbortSignal | undefined, attempt: () => Promise<T>): Promise<T> {
     const { client, items, claims } = this.#place;
     for (;;) {

@@ -34,13 +34,13 @@ const lockShapes = [
     layout: lockLayouts.curator,
     kind: "lock",
     library: "Curator",
-    doubt: "An election with Curator's LeaderSelector has the same nodes. The holder leads then.",
+    doubt: "This may also be a Curator LeaderSelector election, with the holder as leader.",
   },
   {
     layout: lockLayouts.kazoo,
     kind: "lock",
     library: "kazoo",
-    doubt: "An election of kazoo has the same nodes, and so has a read-write lock without readers.",
+    doubt: "This may also be a kazoo election, or a read-write lock without readers.",
   },
 ] as const;
 
@@ -107,7 +107,7 @@ async function asLock({ reader, path, names }: Look): Promise<Shape | null> {
 async function asQueue({ reader, path, names }: Look): Promise<Shape | null> {
   const first = names.find((name) => SEQUENCE.test(name));
   if (first === undefined) {
-    // Only the folder of its claims shows an empty queue.
+    // An empty queue is recognisable only by its claims path.
     const isQueue = names.length === 0 && (await reader.has(path + CLAIMS_ENDING));
     return isQueue ? { ...queueShape(path, "curator"), library: null } : null;
   }
@@ -133,10 +133,10 @@ async function asGroup({ reader, path, names }: Look): Promise<Shape | null> {
   const group = { kind: "group", path, folder: path, library: null, doubt: null } as const;
   if (samples.every((name) => name.includes(PARTY_MARK))) return { ...group, library: "kazoo" };
   if (!samples.every((name) => RANDOM_NAME.test(name))) {
-    return { ...group, doubt: "Any folder of ephemeral nodes looks like a group." };
+    return { ...group, doubt: "Any znode with ephemeral children looks like a group." };
   }
   if (members.length < names.length) return { ...group, kind: "doubleBarrier" };
-  return { ...group, doubt: "A double barrier that still waits for members has the same nodes." };
+  return { ...group, doubt: "This may also be a double barrier that is waiting for members." };
 }
 
 /** Returns the layout of a queue that keeps an item of this name directly below its path. */

@@ -1,4 +1,4 @@
-/** Tells who has the turn in a recipe and who waits, by the rules that its clients follow. */
+/** Determines a recipe's holders and waiters, by the rules that its clients follow. */
 import { joinPath } from "../../wire/index.ts";
 import { READY } from "../double-barrier.ts";
 import { inOrder, isReader, lockLayouts, orderOf } from "../locks/lock-layouts.ts";
@@ -10,7 +10,7 @@ type RosterReader = Pick<NodeReader, "children" | "stat">;
 /** Where the nodes of a recipe are. */
 export type Place = Omit<Shape, "path" | "doubt">;
 
-/** Children of one folder, in their order. */
+/** Children of one node, in their order. */
 export interface Lineup {
   readonly folder: string;
   readonly names: readonly string[];

@@ -19,9 +19,9 @@ export interface Shape {
   readonly library: "Curator" | "kazoo" | null;
   /** Names the other recipes that have the same nodes; null if there are none. */
   readonly doubt: string | null;
-  /** The folder of the contenders, permits, items or members. */
+  /** The parent node of the contenders, permits, items or members. */
   readonly folder: string;
-  /** The folder of a semaphore's lock, or of a queue's claims. */
+  /** The parent node of a semaphore's lock, or of a queue's claims. */
   readonly sideFolder?: string;
   readonly queueLayout?: QueueLayoutName;
 }

@@ -123,7 +123,7 @@ describeInBrowser("locks and queues", () => {
     await expectText(rowOf(page, path), "Held by first 2 waiting");
     await expectAccessible(page);
     await page.getByRole("link", { name: path }).click();
-    await expectText(region(page, "Summary"), "LeaderSelector has the same nodes");
+    await expectText(region(page, "Summary"), "may also be a Curator LeaderSelector");
     await expectText(region(page, "Waiting"), /1\s+<img src=x .*\\u\{202e\}.*2\s+third/su);
     const session = formatHex(client.sessionId);
     const link = region(page, "Holder").getByRole("link", { name: session });

@@ -199,7 +199,7 @@ test("items that a member without a list leaves over are reported", async () => 
   await eventually("it is told", () => errors.length > 0, 60_000);
   expect([member.items, errors]).toEqual([
     "bd",
-    [expect.stringContaining("nobody has 2 of them (a, c)")],
+    [expect.stringContaining("no member owns 2 of them (a, c)")],
   ]);
 }, 90_000);
 

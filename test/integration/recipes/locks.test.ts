@@ -196,14 +196,14 @@ test("a lock refuses to share its path with another layout, which would not wait
     await using hold = await new Lock(one, `/mixed/${first}`, { layout: first }).acquire();
     const refused = new Lock(other, `/mixed/${first}`, { layout: second }).acquire();
     await expect(refused).rejects.toThrow(
-      `${hold.path.slice(-20)}' is of another recipe or layout`,
+      `${hold.path.slice(-20)}' belongs to another recipe or layout`,
     );
   }
 });
 
 test("a lock refuses sequence numbers that have wrapped around", async () => {
   await clients[0]!.create("/wrapped/lock--2147483648", "", { parents: "persistent" });
-  await expect(new Lock(clients[0]!, "/wrapped").acquire()).rejects.toThrow("used up");
+  await expect(new Lock(clients[0]!, "/wrapped").acquire()).rejects.toThrow("exhausted");
 });
 
 test("the nodes of recipes have the client's default ACL", async () => {

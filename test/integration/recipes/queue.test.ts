@@ -92,7 +92,7 @@ test("the item of a lost session goes to another consumer, and only that one fin
     expect(first.signal.aborted).toBe(true);
   });
   expect([second.id, second.token > first.token, second.deliveries]).toEqual([first.id, true, 2]);
-  await expect(first.done()).rejects.toThrow("does not have the item any more");
+  await expect(first.done()).rejects.toThrow("no longer holds the item");
   await first.release();
   await second.done();
   await noClaims("/expired");
@@ -149,6 +149,6 @@ test("a queue refuses what does not fit it", async () => {
   await queue.put("a");
   await expect(queue.put("b")).rejects.toMatchObject({ code: "quotaExceeded" });
   expect(() => new Queue(steady, "/q", { layout: "kazoo", order: "delay" })).toThrow(
-    "has no order",
+    "does not support the order",
   );
 });

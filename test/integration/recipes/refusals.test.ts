@@ -138,8 +138,8 @@ test.for([
   const path = `/semaphore-${first}`;
   await using permit = await new Semaphore(steady, path, 3, { layout: first }).acquire();
   const other = new Semaphore(steady, path, 3, { layout: second });
-  await expect(other.acquire()).rejects.toThrow("of another recipe or layout");
-  await expect(other.tryAcquire()).rejects.toThrow("of another recipe or layout");
+  await expect(other.acquire()).rejects.toThrow("to another recipe or layout");
+  await expect(other.tryAcquire()).rejects.toThrow("to another recipe or layout");
   expect(permit.isHeld).toBe(true);
 });
 
@@ -157,16 +157,16 @@ test("an item is done once, and the operations of a second done are refused", as
   const item = await queue.take();
   const done = (path: string) => item.done({ ops: [{ type: "create", path }] });
   const first = done("/first");
-  await expect(done("/second")).rejects.toThrow("done already");
+  await expect(done("/second")).rejects.toThrow("already done");
   await first;
-  await expect(item.done()).rejects.toThrow("done already");
+  await expect(item.done()).rejects.toThrow("already done");
   expect(await steady.exists("/second")).toBeNull();
 });
 
 test("one DoubleBarrier is one member, and its disposal ends its wait", async () => {
   const barrier = new DoubleBarrier(steady, "/round", 2);
   const entering = barrier.enter().catch((error: unknown) => error);
-  await expect(barrier.enter()).rejects.toThrow("needs a DoubleBarrier of its own");
+  await expect(barrier.enter()).rejects.toThrow("one DoubleBarrier per member");
   await barrier[Symbol.asyncDispose]();
   expect(await entering).toMatchObject({ code: "clientClosed" });
   await eventually("it has left", async () => (await steady.getEphemerals("/round")).length === 0);
@@ -183,7 +183,7 @@ test("the done of a deleted item leaves its namesake alone, even in a race", asy
     { type: "delete", path },
     { type: "create", path, data },
   ]);
-  await expect(item.done()).rejects.toThrow("does not have the item any more");
+  await expect(item.done()).rejects.toThrow("no longer holds the item");
   await replacing;
   const next = await queue.take();
   expect([next.id, next.deliveries]).toEqual([item.id, 1]);
@@ -250,7 +250,7 @@ test("a DoubleBarrier refuses a child that is no member", async () => {
   const inside = new DoubleBarrier(steady, "/noted", 1);
   await inside.enter();
   await steady.create("/noted/README");
-  await expect(inside.leave()).rejects.toThrow("'/noted': its child 'README' is no member");
+  await expect(inside.leave()).rejects.toThrow("'/noted': its child 'README' is not a member");
   await steady.delete("/noted/ready");
   await expect(new DoubleBarrier(steady, "/noted", 2).enter()).rejects.toThrow("'README'");
   await eventually(
@@ -260,7 +260,7 @@ test("a DoubleBarrier refuses a child that is no member", async () => {
 });
 
 test("a string is no list of items, and claims are not kept among the items", () => {
-  expect(() => new Partitioner(steady, "/p", "s1,s2")).toThrow("not a list in one string");
+  expect(() => new Partitioner(steady, "/p", "s1,s2")).toThrow("not a delimited string");
   for (const claimsPath of ["/q", "/q/claims"]) {
     expect(() => new Queue(steady, "/q", { claimsPath })).toThrow("outside '/q'");
   }
@@ -271,7 +271,7 @@ test("errors of a put and of a counter name the call and the path", async () => 
   for (const path of ["/barred", "/barred-claims"]) {
     await steady.create(path, "", { acl: allBut(Perms.create) });
   }
-  const reason = "'/barred': this client has no permission for it";
+  const reason = "'/barred': permission denied";
   await expect(new Queue(steady, "/barred").put("a")).rejects.toMatchObject({
     code: "noAuth",
     message: `Cannot add to the queue ${reason}`,
