@@ -16,7 +16,7 @@ import { checkWorkers } from "./workers/index.ts";
 
 /**
  * @returns warnings about certificates, Kerberos, the issuer of tokens, and members without TLS.
- * @throws StorageError when the data folders or their keys cannot be used.
+ * @throws StorageError when the data directories or their keys cannot be used.
  * @throws ConfigError when a key store, trust store or keytab cannot be used.
  * @throws ListenError when this machine cannot listen at a configured address.
  */

@@ -22,7 +22,7 @@ import type { ReplicaListener } from "./replica/replica-options.ts";
 import { Replica } from "./replica/replica.ts";
 import { snapshotInterval } from "./replica/snapshot-interval.ts";
 
-/** What a packet may have besides the longest transaction. Every run of several fits into it. */
+/** Packet headroom beyond the largest transaction. Any multi-transaction run fits into it. */
 const PACKET_SPARE_BYTES = RUN_BYTES_MAX;
 
 export interface CreateReplicaOptions {

@@ -1,4 +1,4 @@
-/** Loads a server's state at its start, and settles what its disk counts as. */
+/** Loads a server's state at startup, and updates its volume record. */
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import type { Clock, Logger } from "../base/index.ts";
@@ -53,7 +53,7 @@ export async function loadFromDisk(storage: Storage, metrics: ServerMetrics, con
   if (config.autopurgeEnabled) {
     // Removes old files that were there before this start; later, a purge follows each snapshot.
     storage.purge().catch((error: unknown) => {
-      logger.warn("Old files cannot be removed", { error });
+      logger.warn("Failed to purge old snapshots and logs", { error });
     });
   }
   return { load, loaded, volume };

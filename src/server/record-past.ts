@@ -8,7 +8,7 @@ import { PastRecorder } from "./past/index.ts";
 /** These causes belong to each election, which has its own events. */
 const ORDINARY = ["looking-for-leader", "synchronising", "not-accepting-clients", "not-serving"];
 
-/** Returns the recorder, which runs. */
+/** Starts the recorder and returns it. */
 export function recordPast(
   facts: ServerFacts,
   readiness: Readiness,

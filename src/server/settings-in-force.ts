@@ -121,7 +121,7 @@ export class SettingsInForce {
     for (const { message } of next.warnings) if (!known.has(message)) this.#logger.warn(message);
     this.#awaitingRestart = awaitingRestart;
     this.#newest = next;
-    this.#logger.info("Settings were reread", { applied, awaitingRestart });
+    this.#logger.info("Configuration reloaded", { applied, awaitingRestart });
     return { applied, awaitingRestart };
   }
 

@@ -1,7 +1,7 @@
 /**
  * Assembles one server from its configuration and starts it: the disk first, then the ports for
  * peers, then the client ports. It stops the server in the opposite order. Problems with the
- * environment (folders, ports) are found here, before the server takes part in the ensemble.
+ * environment (directories, ports) are found here, before the server takes part in the ensemble.
  */
 import type { LookupFunction } from "node:net";
 import type { StagedRestore } from "../admin/index.ts";
@@ -94,7 +94,7 @@ export interface RunningServer {
 const STANDALONE_SID = 1n;
 
 /**
- * @throws StorageError when the folders cannot be used, or their history is incomplete.
+ * @throws StorageError when the directories cannot be used, or their history is incomplete.
  * @throws ConfigError when a key store, trust store or keytab cannot be used.
  * @throws ListenError when the port for clients or metrics cannot be opened.
  */
@@ -248,7 +248,7 @@ async function startOn(storage: Storage, context: MemberContext): Promise<Runnin
   });
   followCredentials(context);
   addPortChecks(context.readiness, replica, election);
-  // A failure while the ports open is for the caller, who gets a promise of its own below.
+  // Avoids an unhandled rejection while the ports open. The caller gets a derived promise.
   done.catch(() => undefined);
   await openPorts(metricsService, replica, election, clients);
   files?.record(view.active, view.lastSeen);
@@ -315,8 +315,8 @@ function addPortChecks(
   replica: Replica,
   election: ElectionNetwork | undefined,
 ): void {
-  readiness.add(portCheck(replica.ports, "The server does not stand for election"));
-  if (election !== undefined) readiness.add(portCheck(election, "The server hears of no election"));
+  readiness.add(portCheck(replica.ports, "The server cannot be elected leader"));
+  if (election !== undefined) readiness.add(portCheck(election, "The server cannot receive votes"));
 }
 
 /**
@@ -439,13 +439,13 @@ function followEnsemble(
       const endpoint = client && { host: listenHost(client.host) ?? "0.0.0.0", port: client.port };
       if (endpoint !== undefined && (await clients.move(endpoint, isSecure))) continue;
       if (is !== undefined && (client === undefined) !== (was?.[field] === undefined)) {
-        logger.warn("A client port is added or removed only at the next start", { isSecure });
+        logger.warn("Adding or removing a client port requires a restart", { isSecure });
       }
     }
   };
   const failed = (error: unknown): void => {
     const reason = messageOf(error);
-    logger.error("Cannot move to where the configuration has this server", { reason });
+    logger.error("Cannot listen on this server's reconfigured address", { reason });
   };
   view.onChange(() => {
     files?.record(view.active, view.lastSeen);

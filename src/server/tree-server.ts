@@ -1,5 +1,5 @@
 /**
- * Serves one tree that never changes, such as a moment of the past. Any client can read it, whether
+ * Serves one tree that never changes, such as a past point in time. Any client can read it, whether
  * or not it asked for read-only mode (ZooKeeper 3.9 `ReadOnlyZooKeeperServer` refuses those that
  * did not). Writes get the error of read-only mode. There is no disk, and there are no peers.
  */
@@ -178,7 +178,7 @@ export class TreeServer implements ClientGate {
   }
 
   refused(connection: ClientConnection, error: WireError): void {
-    this.#complaints.warn("Closing client connection: it sent what cannot be read", {
+    this.#complaints.warn("Closing client connection: invalid request", {
       remote: connection.remoteAddress,
       session: formatHex(connection.sessionId),
       reason: error.message,

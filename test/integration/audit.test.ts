@@ -66,7 +66,7 @@ enforce.auth.schemes=sasl`);
   await refused("client reason=addauth names a scheme");
   const { client: nameless, session } = await RawClient.open(port);
   await nameless.call(1, OpCode.getData, body.read("/"));
-  await refused("client reason=a request came without a required login");
+  await refused("client reason=request without required authentication");
   await RawClient.open(port, { sessionId: session.sessionId });
   await refused("client scheme=session reason=wrong password");
   shakeHands("127.0.0.1", port, foreign);

@@ -101,7 +101,7 @@ test("a worker that ends is replaced, and its clients keep their sessions", asyn
   await threads[0]!.terminate();
   await client.closed;
   await (await resume()).destroy();
-  expect(warnings()).toContain("A worker for clients has failed: starting another");
+  expect(warnings()).toContain("Client worker thread failed: restarting it");
 
   await expect.poll(() => threads.length).toBe(2);
   const atReplacement = await resume();

@@ -193,7 +193,7 @@ describeWithSmallDisks("A quorum of which one disk is full", () => {
       await eventually("writes go on", () => writing.acknowledged.length > goal, 240_000);
       expect(logger.messages.slice(before)).toEqual([
         "Disk full: nothing is acknowledged until there is space",
-        "The disk is full, and much waits for it",
+        "The disk and the write queue are full",
       ]);
       // Without the ballast the data that waits in memory still would not fit: the disk must grow.
       disk.empty();

@@ -205,7 +205,7 @@ describe("The leadership of three servers", () => {
     await stopped;
     expect(others).toContain(await ensemble.whenLed(others));
     const messages = ensemble.log(leader).map(({ message }) => message);
-    expect(messages).toContain("The leadership was handed over");
+    expect(messages).toContain("Leadership transfer completed");
     for (const client of clients) {
       expect(client.state).toBe("connected");
       await client.close();

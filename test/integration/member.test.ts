@@ -145,7 +145,7 @@ describe("The members of an ensemble", () => {
     const clients = await Promise.all(others.map((id) => pods.client(id)));
     await pods.process(leader).stop();
     expect(others).toContain(await pods.whenLed(others));
-    expect(pods.logText(leader)).toContain("The leadership was handed over");
+    expect(pods.logText(leader)).toContain("Leadership transfer completed");
     for (const client of clients) expect(client.state).toBe("connected");
   });
 

@@ -45,7 +45,7 @@ test("the voter with the least memory limits the data, also while it is down", a
   await expect(client.create("/more", data)).rejects.toMatchObject(refusal);
   expect(ensemble.log(leader)).toContainEqual(
     expect.objectContaining({
-      message: "Write refused: the data would outgrow the memory of a voter",
+      message: "Write refused: the data would exceed a voter's memory limit",
       serverId: 1,
       maxBytes: 2 ** 20,
     }),

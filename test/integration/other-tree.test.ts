@@ -11,7 +11,7 @@ import { CommandRun } from "./support/command-run.ts";
 import { statusOf } from "./support/status-of.ts";
 
 const [RIGHT, WRONG] = ["primary=db1", "Primary=db1"];
-const DIFFERS = "The tree's digest is not the one that a quorum has";
+const DIFFERS = "Digest mismatch: the tree's digest is not the quorum's";
 const PATIENCE = { timeout: 60_000 };
 
 /** Returns three servers that do not run. Server 3 has another value, and wins an election. */

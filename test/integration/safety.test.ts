@@ -144,6 +144,6 @@ test("damaged data is a warning, and the other findings stay", async () => {
   writeFileSync(`${folder}/version-2/snapshot.5`, "damaged");
   const config = parseServerConfig(`dataDir=${folder}\nclientPort=1`, "zoo.cfg", () => null);
   const [first, second] = formatSafetyReport(await checkSafety(config, systemTimers));
-  expect(first).toContain("warning: the ACLs of the nodes are not checked: ");
+  expect(first).toContain("warning: znode ACLs were not checked: ");
   expect(second).toContain("safety: plain_client_port: ");
 });

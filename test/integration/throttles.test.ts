@@ -103,7 +103,7 @@ describe("A server", () => {
     const list = await client.call(1, OpCode.getChildren, body.read("/"));
     expect(list.err).toBe(ErrorCode.ok);
     expect(lines).toContainEqual([
-      "Reply is longer than jute.maxbuffer: the client may disconnect over it",
+      "Response exceeds jute.maxbuffer: the client may disconnect",
       expect.objectContaining({ path: "/", limit: 2000, bytes: list.body.length + 16 }),
     ]);
   });

@@ -48,7 +48,7 @@ async function start(settings = "") {
     { ...nullLogger, debug: log, info: log, warn: log, error: log },
   );
   const logged = () => inspect(log.mock.calls, { depth: null, maxArrayLength: null });
-  await expect.poll(logged, PATIENTLY).toContain("Keys for tokens are in force");
+  await expect.poll(logged, PATIENTLY).toContain("Loaded JWT signing keys");
   return { server, port: server.clientPort, keysFile, tokenFile, logged };
 }
 

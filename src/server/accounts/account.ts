@@ -1,9 +1,9 @@
-/** The figures and the limits of one identity at this server, for all its connections together. */
+/** Usage counters and limits of one identity on this server, summed over its connections. */
 import type { Clock } from "../../base/index.ts";
 import type { Holder } from "./find-holder.ts";
 import { Pacer } from "./pacer.ts";
 
-/** The figures of an account, or of all accounts of a rule. All but the first two only grow. */
+/** Usage of one account, or of all accounts of a rule. The first two fields are gauges. */
 export class Usage {
   connections = 0;
   watches = 0;
@@ -33,7 +33,7 @@ export class Account {
     this.pacer = this.#createPacer();
   }
 
-  /** The identity for people, without the hash of a password. */
+  /** The display name of the identity, without the password hash. */
   get name(): string {
     const { scheme, id } = this.holder.id;
     if (scheme === "super") return scheme;

@@ -14,9 +14,9 @@ const IDLE_MAX = 1000;
 
 /** The meter of a connection, as a reload sees it. */
 interface Chargeable {
-  /** Takes its figures out of its account. */
+  /** Subtracts its usage from its account. */
   detach(): void;
-  /** Finds its account, and adds its figures. */
+  /** Looks up its account, and adds its usage. */
   attach(): void;
   /** Lets a delayed request try again. */
   retry(): void;
@@ -82,7 +82,7 @@ export class Accounts {
   /** Logs that something was refused for a limit. */
   warn({ name, holder }: Account, limit: keyof Limits): void {
     const fields = { identity: name, rule: holder.rule, [limit]: holder.limits[limit] };
-    this.#log.warn(`Too many ${limit} of one identity: refusing another`, fields);
+    this.#log.warn(`Too many ${limit} for one identity: limit reached`, fields);
   }
 
   #reload(): void {

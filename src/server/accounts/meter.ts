@@ -91,7 +91,7 @@ export class Meter implements WatchAllowance, Waiter {
     return true;
   }
 
-  /** Lets the connection have as many watches as it brings along, also after they have fired. */
+  /** Exempts as many watches from the limit as the client restores, even after they fire. */
   restoring(watches: SetWatches): void {
     this.#restoredWatches +=
       watches.dataWatches.length +

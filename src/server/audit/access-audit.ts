@@ -1,21 +1,20 @@
 /**
- * The audit records that ZooKeeper does not have: refused logins, changes through the admin port,
- * changed certificates, and servers that are admitted or refused. The admin port and the
- * certificates are in use before the folder of the log may be written, so the first records wait
- * here.
+ * Audit records that ZooKeeper lacks: failed logins, admin port changes, certificate rotations, and
+ * admitted or refused servers. The admin port and TLS start before the audit log's directory may be
+ * written, so early records are buffered here.
  */
 import type { X509Certificate } from "node:crypto";
 import { formatHex, type Id } from "../../wire/index.ts";
 import { formatUsers, type AuditRecord } from "./audit-record.ts";
 import { RecordBudget } from "./record-budget.ts";
 
-/** Most characters of a text that a stranger can influence. */
+/** Maximum length of untrusted text. */
 const TEXT_LENGTH_MAX = 256;
-/** Most records that wait for the log; it opens within the first moments of a start. */
+/** Maximum records buffered until the log opens, early in startup. */
 const EARLY_MAX = 1000;
 
 export interface LoginRefusal {
-  /** One of the server's own words, never a client's: it may have sent a password in its place. */
+  /** Never client input: a client may have sent a password in place of the scheme. */
   readonly scheme?: string | undefined;
   /** Must have no secret. */
   readonly reason: string;
@@ -79,7 +78,7 @@ export class AccessAudit {
     else this.#offer({ ...record, result: "failure" });
   }
 
-  /** Records that a client gets all data. With a `reason`, it gets none or no more. */
+  /** Records the start of a feed or, with a `reason`, its refusal or termination. */
   feed({ remoteAddress: ip, sessionId = 0n, authInfo = [] }: Caller, reason?: string): void {
     const user = cut(formatUsers(authInfo));
     const record = { session: formatHex(sessionId), user, ip, operation: "feed", port: "client" };

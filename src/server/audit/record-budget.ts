@@ -10,7 +10,7 @@ const PER_KIND_MAX = 60;
 const PER_SOURCE_MAX = 10;
 
 interface Tally {
-  /** Each field has one of a few values; none is a stranger's text. */
+  /** Low-cardinality fields only; none holds untrusted text. */
   readonly kind: Pick<AuditRecord, "operation" | "scheme" | "port" | "result">;
   /** The source of each record that was written. */
   readonly sources: string[];

@@ -16,7 +16,7 @@ import { addressId, digestIds, saslIds } from "./identities.ts";
 import type { KerberosLogins } from "./kerberos-logins.ts";
 import type { TokenLogins } from "./tokens/token-logins.ts";
 
-/** All identities travel with each write, and a packet that is too long would end the link. */
+/** Identities are forwarded with each write, and an oversized packet would close the link. */
 const IDS_BYTES_MAX = 64 * 1024;
 
 /** The answer to an `auth` or `sasl` request. */
@@ -30,7 +30,7 @@ export interface AuthReply {
   readonly isLast: boolean;
 }
 
-/** The ways to log in that a server has only if it is configured for them. */
+/** Optional authentication mechanisms, present only if configured. */
 export interface Logins {
   readonly kerberos?: KerberosLogins | undefined;
   readonly tokens?: TokenLogins | undefined;
@@ -94,7 +94,7 @@ export class ClientAuthenticator {
     if (packet.scheme !== "ensemble") return "refused";
     const name = packet.auth.toString("utf8");
     if (name === "" || ensembleNames === null || ensembleNames.has(name)) return [];
-    this.#logger.warn("Client looks for another ensemble", { remote: remoteAddress, name });
+    this.#logger.warn("Client expects a different ensemble", { remote: remoteAddress, name });
     // After an error the client would give up; after a closed connection it tries another server.
     return "dropped";
   }
@@ -182,7 +182,7 @@ export class Identity {
       const isKnown = this.#authenticator.settings.schemes.has(packet.scheme);
       const refusal = isKnown
         ? { scheme: packet.scheme, reason: "addauth does not work with this scheme" }
-        : { reason: "addauth names a scheme that this server does not have" };
+        : { reason: "addauth names an unsupported scheme" };
       return { err: ErrorCode.authFailed, isLast: true, refusal };
     }
     if (!this.#add(result)) return tooMany(packet.scheme);
@@ -243,6 +243,6 @@ function bytesOf(ids: readonly Id[]): number {
 }
 
 function tooMany(scheme: string): AuthReply {
-  const reason = `the identities of a connection may take ${IDS_BYTES_MAX} bytes`;
+  const reason = `the connection's identities exceed ${IDS_BYTES_MAX} bytes`;
   return { err: ErrorCode.authFailed, isLast: true, refusal: { scheme, reason } };
 }

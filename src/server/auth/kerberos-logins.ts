@@ -89,7 +89,7 @@ export class KerberosLogins {
     };
   }
 
-  /** With the realm as a property, Java needs no file either. */
+  /** As in Java, krb5.conf is optional if a property sets the realm. */
   #readConf(): Krb5Conf {
     try {
       return new Krb5Conf(this.#settings.configFile);
@@ -117,7 +117,7 @@ export class KerberosLogins {
     } catch (error) {
       if (!(error instanceof KerberosError)) throw error;
       const fields = { reason: error.message };
-      this.#complaints.warn("Cannot reload the keytab; the former keys stay in use", fields);
+      this.#complaints.warn("Cannot reload the keytab; keeping the previous keys", fields);
     }
     return this.#keys;
   }
@@ -144,7 +144,7 @@ export class KerberosLogins {
 }
 
 export function logIgnored(lines: readonly string[], log: RateLimitedLog): void {
-  for (const reason of lines) log.warn("krb5.conf is not obeyed in full", { reason }, reason);
+  for (const reason of lines) log.warn("Ignoring part of krb5.conf", { reason }, reason);
 }
 
 /** Turns a KerberosError about the files of a login module into a ConfigError. */

@@ -105,7 +105,7 @@ function patternOf({ parts: [service = ""], realm }: Principal): string {
 /** Returns the principal that this server logs in as. @throws ConfigError if it cannot log in. */
 function checkLearner(settings: KerberosSettings): { own: Principal; conf: Krb5Conf } {
   try {
-    // A keytab may hold other services, and none of them must become the members' by chance.
+    // A keytab may hold other services, which must not be mistaken for the quorum service.
     const { principal } = new Keytab(settings.keytab).keysOf(settings.principal ?? "*");
     if (principal.parts.length !== 2) {
       throw new KerberosError(`${formatPrincipal(principal)} is not service/host@REALM`);

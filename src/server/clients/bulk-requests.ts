@@ -13,7 +13,7 @@ interface Requester {
 
 /** The bytes of setWatches requests after which the others wait for the next turn. */
 const RESTORED_BYTES_MAX = 128 * 1024;
-/** Requests below this part of their limit never wait. */
+/** Requests that cost less than this fraction of their limit never wait. */
 const FREE_PART = 1 / 200;
 
 export class BulkRequests {

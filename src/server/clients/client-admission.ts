@@ -67,7 +67,7 @@ export class ClientAdmission {
       return true;
     }
     this.#statistics.throttledConnections += 1;
-    complaints.warn("Refusing client: connection_throttle_tokens are used up", {
+    complaints.warn("Refusing client: connection_throttle_tokens exhausted", {
       remote: connection.remoteAddress,
     });
     return false;
@@ -79,9 +79,9 @@ function explainRefusal({ readOnly }: ConnectRequest, state: ServiceState): stri
   if (state.isReadOnly && readOnly !== true) {
     return "Refusing client: this server has no quorum, and the client does not accept read-only";
   }
-  if (!state.isReadOnly && !state.isServing) return "Refusing client: this server does not serve";
+  if (!state.isReadOnly && !state.isServing) return "Refusing client: this server is not serving";
   return (
-    "Refusing client: it has seen a later zxid than this server has. If that lasts, the ensemble " +
-    "was recreated or set back: restart that client"
+    "Refusing client: it has seen a later zxid than this server has. If this persists, the " +
+    "ensemble was recreated or rolled back: restart that client"
   );
 }

@@ -36,11 +36,11 @@ import { RequestCount } from "./request-count.ts";
  */
 type RequestWay = "write" | "sync" | "round" | "local";
 
-const OTHER_ENSEMBLE = { scheme: "ensemble", reason: "the client looks for another ensemble" };
+const OTHER_ENSEMBLE = { scheme: "ensemble", reason: "the client expects a different ensemble" };
 const noBody = Buffer.alloc(0);
 /** After a read that has looked at more nodes, the next request waits for the next turn. */
 const SHORT_SEARCH_NODES = 1000;
-const NO_LOGIN = { reason: "a request came without a required login" };
+const NO_LOGIN = { reason: "request without required authentication" };
 
 /** The server, as its client connections see it. */
 export type ClientGate = ConnectionGate<ClientConnection>;

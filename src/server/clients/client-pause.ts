@@ -1,16 +1,15 @@
 /**
- * Keeps clients connected while the leadership is handed over (decision 0007). First all
- * clients are held: the server works as before but takes no more requests, which stay in their
- * sockets. Once the leader has handed over, the server keeps the clients that have no pending
- * requests. All their requests were answered, so they cannot tell the next leader from the last
- * one. Nothing is sent to them meanwhile, because transactions applied then are decided only when
- * the server serves again. All other clients are disconnected, and so is everybody if the hand-over
- * takes too long.
+ * Keeps clients connected during a leadership transfer (decision 0007). First all clients are held:
+ * the server works as before, but new requests stay unread in their sockets. Once the leader has
+ * stepped down, the server keeps the clients without pending requests, which cannot observe the
+ * leader change. Nothing is sent to them meanwhile, because transactions applied then are committed
+ * only when the server serves again. All other clients are disconnected, and so are the kept ones
+ * if the transfer times out.
  */
 import type { ClientConnection } from "./client-connection.ts";
 import { PauseReason } from "./framed-socket.ts";
 
-/** Longest time that clients are held before a hand-over, or kept after it, in ms. */
+/** Timeout of each of the states `held` and `kept`. */
 const WAIT_MS_MAX = 2000;
 
 type State = "none" | "held" | "kept";

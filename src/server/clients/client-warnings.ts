@@ -10,13 +10,13 @@ export function warnOfBadFrame(
   error: WireError,
 ): void {
   const fields = { ...fieldsOf(client), reason: error.message };
-  log.warn("Closing client connection: it sent what cannot be read", fields);
+  log.warn("Closing client connection: invalid request", fields);
 }
 
 const refusals: Readonly<Record<OutputRefusal, string>> = {
-  reply: "Read refused: its reply would be longer than ensemble.replyMaxInBytes",
-  backlog: "Read refused: clients have left too much output unread",
-  events: "Closing client connection: it has left too much output unread",
+  reply: "Read refused: the response would exceed ensemble.replyMaxInBytes",
+  backlog: "Read refused: client output buffers are full",
+  events: "Closing client connection: its output buffer is full",
 };
 
 /** @param limit - the server's `jute.maxbuffer`. */
@@ -32,7 +32,7 @@ export function warnOfLongOutput(
   }
   const { type, path, bytes } = output;
   const fields = { ...fieldsOf(client), request: type, path, bytes, limit };
-  log.warn("Reply is longer than jute.maxbuffer: the client may disconnect over it", fields);
+  log.warn("Response exceeds jute.maxbuffer: the client may disconnect", fields);
 }
 
 function fieldsOf(client: ClientConnection): { remote: string; session: string } {

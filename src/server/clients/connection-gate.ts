@@ -40,7 +40,7 @@ export interface ConnectionGate<Connection> {
   readonly takesKeeperWrites?: boolean;
   readonly metrics: ServerMetrics;
   readonly authenticator: ClientAuthenticator;
-  /** Undefined without an audit log. */
+  /** Undefined if audit logging is off. */
   readonly audit?: AccessAudit | undefined;
   /** Undefined on a server that has no history to send. */
   readonly feeds?: Pick<Feeds, "offer" | "adopt" | "changes"> | undefined;

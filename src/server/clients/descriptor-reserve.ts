@@ -30,7 +30,7 @@ export class DescriptorReserve {
    */
   admit(socket: ClientSocket): boolean {
     if (this.#count >= this.#clientsMax) {
-      this.#complaints.warn("Refusing clients: the other file descriptors are for the server", {
+      this.#complaints.warn("Refusing clients: too few file descriptors left; raise ulimit -n", {
         remote: peerAddress(socket),
         clients: this.#count,
       });

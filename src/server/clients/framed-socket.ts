@@ -12,7 +12,7 @@ import { BACKLOG_BYTES_MAX, BACKLOG_BYTES_MIN, type OutputLimits } from "../limi
 import { LongReplies } from "./long-replies.ts";
 import type { ClientSocket } from "../net/client-socket.ts";
 
-/** So much output leaves before the end of the turn. The next client then gets the same memory. */
+/** Output of this size is flushed mid-turn, so that the next client can reuse the buffer. */
 const EARLY_FLUSH_BYTES = 32 * 1024;
 
 /** Reasons to hold frames back; they flow when no reason is left. */
@@ -21,11 +21,11 @@ export const PauseReason = {
   connecting: 1,
   /** Too many requests of this connection wait for an answer. */
   pending: 2,
-  /** The server as a whole has too much to do. */
+  /** The server as a whole is overloaded. */
   throttled: 4,
-  /** The leadership is changing hands. */
+  /** A leadership transfer is in progress. */
   handOver: 8,
-  /** The receiver has put a frame off: the client's identity is above its rate. */
+  /** The receiver has deferred a frame: the client's identity is rate-limited. */
   delayed: 16,
   /** Later requests depend on a result that is not there yet, such as the verdict on a token. */
   result: 32,
@@ -82,10 +82,10 @@ export class FramedSocket {
   #isPaused = false;
   #isEnded = false;
   #long: LongReplies | undefined;
-  /** What the requests that wait for an answer will grow into, in bytes. */
+  /** The estimated size of the responses to pending requests. */
   expectedBytes = 0;
   #isResting = false;
-  /** Once in a turn, so that the backlog still limits what one client gets in it. */
+  /** At most once per turn, so that the backlog limit still bounds a client's share of it. */
   #hasFlushedEarly = false;
   #isClosed = false;
   #silence: { readonly timeoutMs: number; readonly expired: () => void } | undefined;
@@ -120,14 +120,14 @@ export class FramedSocket {
     });
   }
 
-  /** Calls `expired` when no bytes have passed for so long. */
+  /** Sets an idle timeout, which calls `expired`. */
   limitSilence(timeoutMs: number, expired: () => void): void {
     this.#silence = { timeoutMs, expired };
     this.#isSilenceAllowed = false;
     this.socket.setTimeout(timeoutMs, expired);
   }
 
-  /** Lifts that limit until `end`, because each read and write would renew its timer. */
+  /** Suspends the idle timeout until `end`, to avoid resetting its timer on all I/O. */
   allowSilence(): void {
     this.#isSilenceAllowed = true;
     if (this.#silence !== undefined) this.socket.setTimeout(0, this.#silence.expired);
@@ -236,7 +236,7 @@ export class FramedSocket {
       this.#refuse(error);
     }
     this.#pauseOrResume();
-    // Input arrives between turns, so only a hand-over keeps output back, and that pauses.
+    // Between turns, only a leadership transfer withholds output, and it pauses the socket.
     if (this.out.length < EARLY_FLUSH_BYTES || this.#isPaused || this.#hasFlushedEarly) return;
     this.flush();
     this.#hasFlushedEarly = true;

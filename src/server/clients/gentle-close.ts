@@ -1,7 +1,6 @@
 /**
- * Closes connections without losing an answer. A connection takes no more requests, gets the
- * answers to those that it has, and is then closed. So each write is answered or has no effect,
- * unless the ensemble is too slow for `ANSWER_MS_MAX`.
+ * Closes connections gracefully: stops reading requests, sends the pending responses, then closes.
+ * So each write is either answered or has no effect, unless `ANSWER_MS_MAX` expires first.
  */
 import type { ClientConnection } from "./client-connection.ts";
 import { PauseReason } from "./framed-socket.ts";

@@ -9,7 +9,7 @@ import { multiCreateType } from "../../tree/index.ts";
 
 /** The start of a create2's header. Few multis have these bytes, so few are decoded. */
 const CREATE2_HEADER = Buffer.from([0, 0, 0, OpCode.create2, 0]);
-/** A search stops at each copy of its first byte, and zeros are everywhere. */
+/** A faster pre-check: a search slows at each match of its first byte, and zeros are common. */
 const CREATE2_HINT = CREATE2_HEADER.subarray(3);
 
 /** Returns the positions of the creations that want no stat; null without any create2. */

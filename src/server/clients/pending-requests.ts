@@ -37,7 +37,7 @@ export interface PendingRequest {
   /** The error to answer with, whatever the request is; 0 for none. */
   readonly err: number;
   readonly receivedAtMs: number;
-  /** What the request is expected to grow into, in bytes. */
+  /** The estimated size of its response, or of the identities added to a write. */
   readonly expectedBytes: number;
   /** For a multi with a create2, the result of `findPlainCreates`; otherwise null. */
   readonly plainCreates: ReadonlySet<number> | null;
@@ -69,7 +69,7 @@ export class PendingRequests {
   readonly #connection: Connection;
   readonly #services: Services;
   readonly #requests = new Fifo<PendingRequest>();
-  /** The writes that are longer than all behind them, so the first is the longest. */
+  /** A monotonic queue of pending writes by size, so the first is the largest. */
   readonly #longest: PendingRequest[] = [];
 
   constructor(connection: Connection, services: Services) {

@@ -48,7 +48,7 @@ export class FeedAccess {
     return undefined;
   }
 
-  /** Whether a client that may have the tree could also read all of it at each moment since. */
+  /** For a client that may read the tree now: whether it always could since `zxid`. */
   mayHaveAllAfter(zxid: bigint, tree: DataTree): boolean {
     return this.#readsAll || everyPastAcl(tree, zxid, (acl) => this.#lacks(acl) === undefined);
   }

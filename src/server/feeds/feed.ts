@@ -1,10 +1,10 @@
 /**
- * One feed: a client's connection that has no session any more, and gets this server's decided
- * history in the packets of the quorum port. The replication core does not know of it. Nothing
- * that it sends has an effect beyond this class.
+ * One feed: a client connection whose session has closed, and which receives this server's
+ * committed history as quorum protocol packets. The replication core does not know of it, and its
+ * input has no effect beyond this class.
  *
  * Invariant: a PING follows a snapshot only after all transactions that were applied while the
- * snapshot was sent. The archiver takes it as the moment from which its base is exact.
+ * snapshot was sent. The archiver treats it as the base backup's consistency point.
  */
 import type { Logger } from "../../base/index.ts";
 import type { ServerConfig } from "../../config/index.ts";
@@ -104,11 +104,11 @@ export class Feed {
     const stream = new PacketStream(INPUT_BYTES_MAX, {
       packet: (packet) => this.#receive(packet),
       snapshot: () => {
-        throw new WireError("bad-value", "a feed takes no snapshot");
+        throw new WireError("bad-value", "unexpected snapshot on a feed");
       },
     });
     client.frames.detach();
-    // The limit for connections without a session gives way to `initLimit`.
+    // `initLimit` replaces the idle timeout of sessionless connections.
     socket.setTimeout(0, () => undefined);
     socket.on("data", (chunk) => {
       try {
@@ -147,7 +147,7 @@ export class Feed {
   flush(nowMs: number): void {
     const { config, replica } = this.#host;
     if (this.#stage === "due") this.#start();
-    // PINGs also keep an archiver that waits for its turn.
+    // PINGs also keep a queued archiver from timing out.
     if ((this.#stage === "live" || this.#stage === "due") && nowMs >= this.#pingAtMs) {
       this.#pingAtMs = nowMs + config.tickTimeMs / 2;
       this.#send(PacketType.ping, replica.peer.lastZxid);
@@ -155,9 +155,9 @@ export class Feed {
     this.#output.flush();
     const { queuedBytes } = this.#output;
     if (queuedBytes > replica.peer.linkBytesMax) {
-      this.end(`the archiver takes too little: ${queuedBytes} bytes wait`);
+      this.end(`the archiver is too slow: ${queuedBytes} bytes are queued`);
     } else if (nowMs - this.#heardAtMs > config.initLimitTicks * config.tickTimeMs) {
-      this.end("nothing has moved for initLimit");
+      this.end("no progress within initLimit");
     }
   }
 
@@ -193,7 +193,7 @@ export class Feed {
     if (type === PacketType.observerInfo && this.#stage === "connected") this.#admit();
     else if (type === PacketType.ackEpoch && this.#stage === "admitted") this.#ask(zxid);
     else if (!this.isAdmitted || (type !== PacketType.ping && type !== PacketType.ack)) {
-      this.end(`a feed takes no packet of type ${type} now`);
+      this.end(`unexpected packet of type ${type} on a feed`);
     }
   }
 
@@ -252,7 +252,7 @@ export class Feed {
     const { kind, zxid, runs } = plan;
     this.#method = kind === "snap" ? "snap" : "diff";
     if (this.#host.mustWait(this.#method)) return;
-    this.#host.logger.info("Feeding an archiver", {
+    this.#host.logger.info("Streaming to an archiver", {
       remote: this.#client.remoteAddress,
       method: kind,
       archiverZxid: formatHex(this.#lastZxid),

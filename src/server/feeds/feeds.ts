@@ -20,7 +20,7 @@ export interface FeedsOptions extends Pick<FeedHost, "config" | "replica" | "log
   readonly audit: AccessAudit | undefined;
 }
 
-const OFF = "it feeds no archivers, because ensemble.maxFeeds is 0";
+const OFF = "archiver feeds are disabled because ensemble.maxFeeds is 0";
 
 export class Feeds implements FeedHost {
   readonly config: ServerConfig;
@@ -101,7 +101,7 @@ export class Feeds implements FeedHost {
     if (feedsMax === 0) return OFF;
     if (!this.replica.isServing) return "it has no quorum";
     if (this.count < feedsMax) return undefined;
-    return `it feeds as many archivers as ensemble.maxFeeds allows (${feedsMax})`;
+    return `it already has as many archivers as ensemble.maxFeeds allows (${feedsMax})`;
   }
 
   mustWait(method: FeedMethod): boolean {
@@ -122,7 +122,7 @@ export class Feeds implements FeedHost {
     const { audit, complaints } = this.#options;
     audit?.feed(client, reason);
     if (reason === undefined) return;
-    complaints.warn("Refusing to feed an archiver", { remote: client.remoteAddress, reason });
+    complaints.warn("Archiver feed refused or closed", { remote: client.remoteAddress, reason });
   }
 }
 

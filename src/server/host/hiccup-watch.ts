@@ -1,6 +1,6 @@
 /**
- * Notices when the process stands still, and when the wall clock jumps. Both show only to somebody
- * who looks at the clocks regularly. It remembers the worst of each kind for an hour.
+ * Detects process pauses and wall clock jumps by polling the clocks. Remembers the worst of each
+ * for an hour.
  */
 import type { Clock } from "../../base/index.ts";
 
@@ -44,7 +44,7 @@ export class HiccupWatch {
     return watch;
   }
 
-  /** The longest pause was at least so long. */
+  /** A lower bound of the longest pause. */
   get pauseMs(): number {
     return this.#pause.value;
   }

@@ -1,4 +1,4 @@
-/** Describes the data folders: their file systems, the free space, and how fast it is used up. */
+/** Describes the data directories: file system, free space and growth rate. */
 import { readdir, realpath, stat, statfs } from "node:fs/promises";
 import path from "node:path";
 import type { FolderReport } from "../../admin/index.ts";
@@ -19,7 +19,7 @@ const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
 const WEEK_MS = 7 * DAY_MS;
 
-/** Returns one report, or two if the logs have a folder of their own. */
+/** Returns one report, or two if `dataLogDir` is separate. */
 export async function readFolders(
   config: Pick<ServerConfig, "dataDir" | "dataLogDir">,
   nowMs: number,

@@ -22,7 +22,7 @@ export async function readMemoryLimit(read = readText, machineBytes = totalmem()
   for (const folder of foldersOf(group, mounts, inV1 !== undefined)) {
     if (inV1 === undefined) texts.push(await read(`${folder}/memory.max`));
     else {
-      // This figure also covers the parents that a container cannot see.
+      // This value also covers parent cgroups that a container cannot see.
       const stat = await read(`${folder}/memory.stat`);
       texts.push(/^hierarchical_memory_limit (\d+)$/mu.exec(stat)?.[1] ?? "");
       texts.push(await read(`${folder}/memory.limit_in_bytes`));
@@ -31,7 +31,7 @@ export async function readMemoryLimit(read = readText, machineBytes = totalmem()
   return Math.min(machineBytes, ...texts.map(Number).filter((bytes) => bytes > 0));
 }
 
-/** Returns the folders of a cgroup and of its parents, as far as they are mounted. */
+/** Returns the mounted directories of a cgroup and its parents. */
 function foldersOf(group: string, mounts: string, isV1: boolean): string[] {
   return parseMounts(mounts).flatMap(({ root, point, type, options }) => {
     const hasMemory = type === "cgroup" && options.includes("memory");

@@ -68,7 +68,7 @@ export function probePort(host: string, port: number): Promise<PortState> {
   const { promise, resolve } = Promise.withResolvers<PortState>();
   const socket = createConnection({ host, port, timeout: CONNECT_MS_MAX });
   socket.once("connect", () => resolve("open"));
-  // After a pause of this process, timers run before the news of a connection.
+  // After a process pause, timers fire before a pending "connect" event.
   socket.once("timeout", () => setImmediate(resolve, "unreachable"));
   socket.on("error", (error) => {
     resolve(errnoOf(error) === "ECONNREFUSED" ? "refused" : "unreachable");

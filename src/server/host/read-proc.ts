@@ -1,4 +1,4 @@
-/** Reads the files in which Linux describes itself. */
+/** Reads files from Linux procfs. */
 import { readFile } from "node:fs/promises";
 
 /** Returns the text of a file below `/proc`; empty if the system lacks it or hides it. */

@@ -12,7 +12,7 @@ export const BACKLOG_BYTES_MAX = 16 * MIB;
 export const BACKLOG_BYTES_MIN = MIB / 4;
 /** What a connection may hold besides its longest reply. */
 const SPARE_BYTES = 64 * MIB;
-/** How many of the longest replies fill a server. */
+/** The server-wide limit, as a number of maximum-size responses. */
 const SHARED_REPLIES = 4;
 
 export class OutputLimits {

@@ -24,7 +24,7 @@ export class QuotaReport {
    * more paths than servers can read.
    */
   addEphemerals(session: string, limit: number): void {
-    const message = "Ephemeral node refused: the session has as many as fit in its end";
+    const message = "Ephemeral znode refused: the session's ephemeral paths exceed the size limit";
     this.#log.warn(message, { session, pathBytesMax: limit });
   }
 

@@ -76,7 +76,7 @@ export class RequestLimits {
     throw new WireError(
       "bad-length",
       `Cannot accept large request of ${length} bytes: ${this.#largeBytes} are ` +
-        `under way, largeRequestMaxBytes allows ${largeRequestBytesMax}`,
+        `in flight, largeRequestMaxBytes allows ${largeRequestBytesMax}`,
     );
   }
 

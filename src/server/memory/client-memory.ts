@@ -1,6 +1,6 @@
 /**
- * The memory that the connections and watches of each server count as. Only that server knows them,
- * so a learner tells its leader with each PING.
+ * Estimates the memory used by each server's connections and watches. Only that server knows them,
+ * so a learner reports its estimate to the leader with each PING.
  */
 import type { WatchTable } from "../../tree/index.ts";
 import { PingFigure, takeFigure, withFigure } from "../sessions/ping-figures.ts";
@@ -8,7 +8,7 @@ import { PingFigure, takeFigure, withFigure } from "../sessions/ping-figures.ts"
 const CONNECTION_BYTES = 6 * 1024;
 /** A watch besides its path. */
 const WATCH_BYTES = 100;
-/** Figures are rounded down to this, so that a client that comes and goes moves no limit. */
+/** Estimates are rounded down to this, so that connection churn does not move the limit. */
 export const UNIT_BYTES = 64 * 1024;
 
 interface Clients {
@@ -18,7 +18,7 @@ interface Clients {
 
 export class ClientMemory {
   readonly #clients: Clients;
-  /** Only servers with a figure above 0. */
+  /** Only servers with a non-zero estimate. */
   readonly #reported = new Map<bigint, number>();
 
   constructor(clients: Clients) {
@@ -32,12 +32,12 @@ export class ClientMemory {
     );
   }
 
-  /** Returns a list of active sessions with this server's figure before it. */
+  /** Prepends this server's estimate to a list of active sessions. */
   addTo(report: Buffer): Buffer {
     return withFigure(PingFigure.clientMemory, Math.floor(this.ownBytes / UNIT_BYTES), report);
   }
 
-  /** Notes the figure in a learner's list of active sessions, and returns the list without it. */
+  /** Records the estimate in a learner's list of active sessions, and returns the rest. */
   takeFrom(sid: bigint, report: Buffer): Buffer {
     const [units, rest] = takeFigure(PingFigure.clientMemory, report);
     if (units > 0) this.#reported.set(sid, units * UNIT_BYTES);
@@ -45,7 +45,7 @@ export class ClientMemory {
     return rest;
   }
 
-  /** Returns the highest figure among this server and its followers, and forgets all others. */
+  /** Returns the highest estimate among this server and its followers; forgets all others. */
   mostAmong(learners: Iterable<{ readonly sid: bigint; readonly isFollower: boolean }>): number {
     const sids = [...learners].filter(({ isFollower }) => isFollower).map(({ sid }) => sid);
     let bytes = this.ownBytes;

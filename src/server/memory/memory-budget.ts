@@ -14,7 +14,7 @@ const DATA_SHARE = 0.85;
 /** The data's least share of the whole. It applies below 204 MiB. */
 const DATA_SHARE_MIN = 0.25;
 
-/** One server's limit, and the bytes that it allows for transactions on their way. */
+/** One server's memory limit, and its allowances for in-flight transactions. */
 export interface MemoryBudget {
   readonly limitMiB: number;
   /** Committed transactions that are kept for learners. */

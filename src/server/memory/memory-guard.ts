@@ -1,7 +1,7 @@
 /**
- * Gives a leader's preparer the limit on the data, and tells people how near it is. When it is
- * near, the guard searches for the largest subtrees in the background. On each server, it has the
- * memory of deleted data collected.
+ * Provides the data size limit to the leader's preparer, and reports usage. Near the limit, it
+ * finds the largest subtrees in the background. On every server, it triggers garbage collection
+ * after large deletions.
  */
 import { setImmediate as turn } from "node:timers/promises";
 import type { Clock, Logger } from "../../base/index.ts";
@@ -14,7 +14,7 @@ import { UNIT_BYTES } from "./client-memory.ts";
 import { collectIfWorth } from "./garbage-watch.ts";
 import { MIB, footprintBytesMax } from "./memory-budget.ts";
 
-/** How much of the room for data is used, as the leader sees it. */
+/** Data memory usage against its limit, as the leader sees it. */
 export interface DataRoom {
   /** `full` while a write like the last refused one would fail again. */
   readonly state: "ample" | "low" | "full";
@@ -88,7 +88,7 @@ export class MemoryGuard implements MemoryRoomOptions {
   refused(path: string, growthBytes: number): void {
     this.refusedCount += 1;
     this.#refusedBytes = growthBytes;
-    const message = "Write refused: the data would outgrow the memory of a voter";
+    const message = "Write refused: the data would exceed a voter's memory limit";
     this.#options.complaints.warn(message, { path, growthBytes, ...this.room });
   }
 
@@ -112,7 +112,7 @@ export class MemoryGuard implements MemoryRoomOptions {
     const { room } = this;
     if (room?.state !== "full") this.#refusedBytes = 0;
     if (room === undefined || room.state === "ample") {
-      if (this.#wasLow && room) logger.info("The data has enough memory again", { ...room });
+      if (this.#wasLow && room) logger.info("Data memory usage is normal again", { ...room });
       this.#wasLow = false;
       this.#largest = [];
       this.#searchedAtBytes = 0;
@@ -124,7 +124,7 @@ export class MemoryGuard implements MemoryRoomOptions {
     this.#searchedAtBytes = room.usedBytes;
     const busyMs = await this.#search();
     this.#restsUntilMs = clock.monotonicMs() + busyMs * REST_FACTOR;
-    if (!this.#wasLow) logger.warn("The data nears the memory of a voter", { ...this.room });
+    if (!this.#wasLow) logger.warn("The data nears a voter's memory limit", { ...this.room });
     this.#wasLow = true;
   }
 

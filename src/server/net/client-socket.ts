@@ -19,7 +19,7 @@ export interface ClientSocket {
   isPaused(): boolean;
   pause(): void;
   resume(): void;
-  /** Calls `expired` once, when no bytes have passed for so long. 0 takes that back. */
+  /** Sets an idle timeout, which calls `expired` once. 0 cancels it. */
   setTimeout(timeoutMs: number, expired: () => void): void;
   on(event: "data", listener: (chunk: Buffer) => void): this;
   on(event: "drain" | "error" | "close", listener: () => void): this;

@@ -1,8 +1,8 @@
 /**
- * A short way past Node's streams for a connected TCP socket. For a small message, the stream costs
+ * A fast path around Node's streams for a connected TCP socket. For small messages, streams cost
  * as much as the system call: new memory for each read, and a request and a tick for each write.
  *
- * The socket stays a stream, with the same events. The short way is taken only while the stream has
+ * The socket stays a stream, with the same events. The fast path is taken only while the stream has
  * nothing waiting, so the stream still keeps the order, and handles back-pressure, errors and the
  * end. There is one difference: the callback of a write may be called before `write` returns.
  *
@@ -64,7 +64,7 @@ export class Chunks {
 const sharedChunks = new Chunks(READ_BYTES);
 
 /**
- * Opens the short way for a socket, which must not go to TLS or to another thread afterwards.
+ * Enables the fast path for a socket, which must not go to TLS or to another thread afterwards.
  * Returns false if the socket stays a plain stream.
  */
 export function makeDirect(socket: Socket, chunks = sharedChunks): boolean {
@@ -117,7 +117,7 @@ function directWriter(socket: Socket, handle: TcpHandle) {
   return (bytes: unknown, done?: unknown, last?: unknown): boolean => {
     // The descriptor of a closed socket may belong to another file by now.
     const isOpen = socket.writable && (socket as unknown as Inner)._handle === handle;
-    // Only the stream renews the timer for silence.
+    // Only the stream resets the idle timer.
     const isIdle = isOpen && socket.writableLength === 0 && (socket.timeout ?? 0) === 0;
     if (
       !isIdle ||

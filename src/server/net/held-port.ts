@@ -62,15 +62,15 @@ export class HeldPort {
       return;
     }
     if (problem === undefined) {
-      if (this.#problem !== undefined) logger.info("Listening after all", { what, ...endpoint });
+      if (this.#problem !== undefined) logger.info("Listening after retry", { what, ...endpoint });
       server.on("error", (error) => {
-        logger.error("Port failed", { what, ...endpoint, reason: error.message });
+        logger.error("Listener failed", { what, ...endpoint, reason: error.message });
       });
     } else {
       // Logged once for each reason, because this may last long.
       if (problem.message !== this.#problem?.message) {
         const { reason } = problem;
-        logger.error("Cannot listen: trying again each second", { what, ...endpoint, reason });
+        logger.error("Cannot listen: retrying every second", { what, ...endpoint, reason });
       }
       this.#retry = setTimeout(() => void this.#listen(endpoint), RETRY_MS);
     }

@@ -1,7 +1,7 @@
 /**
  * Resolves the host names of other servers. It asks the DNS each time, because a pod that comes
  * back has another address. If the DNS fails or is slow, it uses the last known addresses. Java
- * caches names for 30 s, so its servers lose their quorum when the DNS is away for longer. IPv4
+ * caches names for 30 s, so its servers lose their quorum when the DNS is down for longer. IPv4
  * addresses come first, as in Java.
  */
 import { lookup as systemLookup, type LookupAddress } from "node:dns";

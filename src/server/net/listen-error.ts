@@ -29,7 +29,7 @@ function describe({ code, message }: NodeJS.ErrnoException, host: string): strin
     case "EADDRINUSE":
       return "the port is in use by another process";
     case "EADDRNOTAVAIL":
-      return "no interface of this machine has the address";
+      return "no local network interface has this address";
     case "ENOTFOUND":
     case "EAI_AGAIN":
       return `the name '${host}' cannot be resolved (${code})`;

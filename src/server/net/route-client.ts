@@ -1,4 +1,4 @@
-/** Sends a new client on the plain way or to a TLS handshake, by what its port accepts. */
+/** Routes a new client to the plaintext handler or to a TLS handshake, depending on its port. */
 import type { Socket } from "node:net";
 import { detectTls } from "./detect-tls.ts";
 import { makeDirect } from "./direct-socket.ts";

@@ -1,6 +1,6 @@
 /**
- * Writes ZooKeeper's files for encrypted ones. The source stays as it is. The copy is complete
- * before it gets its name, so that no server can start on a part of a history.
+ * Decrypts data files into ZooKeeper's format, leaving the source unchanged. The copy is renamed
+ * into place only when complete, so that no server can start on a partial history.
  */
 import path from "node:path";
 import { rm, chmod, rename, mkdtemp, mkdir } from "node:fs/promises";
@@ -98,7 +98,7 @@ async function copyFolders(source: Source, target: string): Promise<DecryptedFol
   return { target, fileCount: files.length, lastZxid, hasLog, leftOut };
 }
 
-/** Lets `write` create a file or folder in a private place, and then renames it to `target`. */
+/** Lets `write` create a private temporary file or directory, then renames it to `target`. */
 async function writeAside(target: string, write: (aside: string) => Promise<void>): Promise<void> {
   if (existsSync(target)) {
     throw new EnsembleError(

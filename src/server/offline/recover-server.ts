@@ -80,7 +80,7 @@ async function examine({ config, sid, volume, logger, keys }: StoppedMember): Pr
     throw new EnsembleError(
       "refused",
       `Cannot recover from '${dataDir}': the disk ` +
-        `${isEmpty ? "is empty" : "was never made whole"}, so it is no survivor`,
+        `${isEmpty ? "is empty" : "has incomplete data"}. Use another server`,
     );
   }
   const { tree } = target;

@@ -1,4 +1,4 @@
-/** Opens the folders of a stopped member, for commands that decide about its history. */
+/** Opens the data directories of a stopped member, for `recover` and `rejoin`. */
 import { existsSync, statSync } from "node:fs";
 import { dirname } from "node:path";
 import { EnsembleError, type Logger } from "../../base/index.ts";
@@ -17,7 +17,7 @@ export interface StoppedMember {
 }
 
 /**
- * Lends `use` the member of a configuration file. Nobody can start the server in the meantime.
+ * Calls `use` with the member's directories locked, so that the server cannot start meanwhile.
  *
  * @throws ConfigError; StorageError, also if the server runs; EnsembleError if it is no member.
  */
@@ -30,11 +30,11 @@ export async function withStoppedMember<T>(
   const config = loadMeantConfig(file, loadServerConfig);
   const { dataDir, dataLogDir, myId: sid } = config;
   if (!config.replicated || sid === null) {
-    const why = verb === "recover" ? "it has no quorum to lose" : "it has no server.N lines";
+    const why = verb === "recover" ? "it is a standalone server" : "it has no server.N lines";
     throw new EnsembleError("refused", `Cannot ${verb} ${file}: ${why}`);
   }
   if (!existsSync(dirname(volumeFileOf(dataDir)))) {
-    const way = verb === "recover" ? "Take a server that still has its data" : "Start it as it is";
+    const way = verb === "recover" ? "Use a server that still has its data" : "Start it normally";
     throw new EnsembleError("refused", `Cannot ${verb} ${file}: '${dataDir}' has no data. ${way}`);
   }
   const keys = readServerKeys(config.diskEncryption);

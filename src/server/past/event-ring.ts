@@ -44,13 +44,13 @@ type Entry = { readonly id: number; readonly time_ms: number } & ServerEvent;
 /** The oldest event makes room for a new one. */
 const EVENTS_MAX = 1000;
 
-/** A longer time between two beats means that the process stood still. */
+/** A longer gap between two heartbeats means that the process was paused. */
 export const STANDSTILL_MS = 2500;
 
 const modes = { leading: "leader", following: "follower", observing: "observer" } as const;
 
 export class EventRing {
-  /** Tells a reader that the ids have begun again. */
+  /** Lets a reader detect a restart, which resets the ids. */
   readonly startedMs: number;
   readonly #clock: Clock;
   readonly #entries = new Fifo<Entry>();
@@ -75,7 +75,7 @@ export class EventRing {
     return this.#leader.count;
   }
 
-  /** Call this once a second, so that the ring notices when the process has stood still. */
+  /** Call once a second, to detect process pauses. */
   beat(): void {
     const nowMs = this.#clock.monotonicMs();
     const passedMs = nowMs - (this.#beatMs ?? nowMs);
@@ -115,7 +115,7 @@ export class EventRing {
     return this.#entries.slice().filter((entry) => entry.id > id);
   }
 
-  /** After a standstill, the others seem to have been silent. That news may precede the beat. */
+  /** After a pause, peers appear to have timed out. That event may precede the heartbeat. */
   #hasJustResumed(): boolean {
     if (this.#beatMs !== undefined) this.beat();
     return this.#clock.monotonicMs() - this.#resumedMs <= STANDSTILL_MS;

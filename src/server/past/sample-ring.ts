@@ -1,4 +1,4 @@
-/** The figures of each of the last 900 seconds. The ring takes 22 kB, and never grows. */
+/** Per-second metrics for the last 900 seconds, in a fixed ring buffer of 22 kB. */
 
 export const SAMPLE_SECONDS_MAX = 900;
 
@@ -24,7 +24,7 @@ export class SampleRing {
     );
   }
 
-  /** Returns a list for each figure. A second without a value has null. */
+  /** Returns a series for each metric. A second without a value has null. */
   read(from: number, count: number): Lists {
     const listOf = (place: number) =>
       Array.from({ length: count }, (_, index) => this.#valueAt(from + index, place));

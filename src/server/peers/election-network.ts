@@ -298,7 +298,7 @@ export class ElectionNetwork {
 
   #refuse(socket: Socket, error: unknown): void {
     if (!(error instanceof WireError)) throw error;
-    this.#options.logger.warn("Closing election connection after bad bytes", {
+    this.#options.logger.warn("Closing election connection: invalid data", {
       remote: peerAddress(socket),
       reason: error.message,
     });

@@ -92,7 +92,7 @@ export class LoginChannel {
 
   async #take(size: number): Promise<Buffer> {
     await this.#waitFor(size);
-    if (this.#unread.length < size) throw new SaslError("it hung up during the login");
+    if (this.#unread.length < size) throw new SaslError("it disconnected during the login");
     const bytes = this.#unread.subarray(0, size);
     this.#unread = this.#unread.subarray(size);
     return bytes;

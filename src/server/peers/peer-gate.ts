@@ -48,7 +48,7 @@ export class PeerGate implements PeerTransport {
     return this.#refusedCount;
   }
 
-  /** A silent connection to a quorum port is left out: it only tries the port. */
+  /** Omits quorum port connections that have sent nothing: they are probes. */
   get connections(): PeerConnection[] {
     return [...this.#open]
       .filter(([socket]) => !socket.connecting && !socket.destroyed)

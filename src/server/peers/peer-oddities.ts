@@ -1,6 +1,6 @@
 /**
- * Counts odd servers that connect to the ports between servers, for monitoring. It also logs them
- * at a limited rate, because anyone who can reach the ports can cause such warnings at will.
+ * Counts peer anomalies on the quorum and election ports, for monitoring. Logging is rate-limited,
+ * because anyone who can reach the ports can trigger it.
  */
 import type { LearnerOddity } from "../../zab/index.ts";
 import type { AccessAudit, AuditedMember } from "../audit/index.ts";
@@ -11,18 +11,17 @@ import type { ServerMetrics } from "../metrics/index.ts";
 export type PeerOddity = LearnerOddity | "odd-vote";
 
 const messages: Readonly<Record<Exclude<PeerOddity, "archiver">, string>> = {
-  joiner: "Serving a server that the membership does not know, since joiners may come",
+  joiner: "Accepting a non-member server because joiners are allowed",
   stranger:
-    "Refusing a server that the membership does not know: joiners may come with reconfigEnabled " +
-    "or ensemble.joiners",
+    "Refusing a non-member server: to allow joiners, set reconfigEnabled or ensemble.joiners",
   duplicate:
-    "Refusing a second server with the id of one that is well: no two may have the same myid",
+    "Refusing a server with a duplicate id: each server needs a unique myid",
   foreign: "Refusing a server whose disk belongs to another ensemble",
-  fenced: "Refusing a server that was replaced while it was away",
+  fenced: "Refusing a server that was replaced while it was unreachable",
   "absurd-epoch":
-    "Refusing a server whose accepted epoch is so high that it would use up the epochs: if it is " +
-    "a server of this ensemble, let it start with an empty disk",
-  "odd-vote": "Ignoring a vote that neither Ensemble nor ZooKeeper sends",
+    "Refusing a server whose accepted epoch is high enough to exhaust the epoch range: if it is " +
+    "a member of this ensemble, restart it with an empty disk",
+  "odd-vote": "Ignoring an invalid vote",
 };
 
 export class PeerOddities {

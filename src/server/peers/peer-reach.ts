@@ -29,10 +29,10 @@ interface ReachOptions {
 
 type Failing = Streak & Pick<PeerFailure, "stage">;
 
-/** The time for one trial, and between two while they fail. Otherwise each fifth is made. */
+/** Probe timeout, and the interval for failing ports. Others are probed every fifth round. */
 const TRIAL_MS = 2000;
 const TRIALS_PER_REST = 5;
-/** Failures that nobody has repeated for so long say nothing about the present. */
+/** Failures older than this are stale. */
 const FRESH_MS = 5000;
 const KINDS = ["quorum", "election"] as const;
 
@@ -42,10 +42,10 @@ export class PeerReach {
   readonly #options: ReachOptions;
   /** By `host:port`. */
   readonly #failing = new Map<string, Failing>();
-  /** These servers open their quorum port only to lead, or log each trial as an error. */
+  /** Never probed: they open their quorum port only as leader, or log probes as errors. */
   readonly #unfit = new Set<bigint>();
   readonly #trials = new Set<Socket>();
-  /** The servers that were heard since the last round of trials. */
+  /** The servers heard from since the last probe round. */
   readonly #heard = new Set<bigint>();
   #timer: NodeJS.Timeout | undefined;
 
@@ -82,7 +82,7 @@ export class PeerReach {
     });
   }
 
-  /** The servers among these whose quorum port it is. */
+  /** The servers whose quorum port is among `failures`. */
   get closedVoters(): bigint[] {
     return this.failures.flatMap(({ id, kind }) => (kind === "quorum" ? BigInt(id) : []));
   }
@@ -97,7 +97,7 @@ export class PeerReach {
     const endpoint = this.#options.view.electionEndpoints.get(sid);
     if (endpoint === undefined) return;
     this.#unfit.add(sid);
-    // No trial would show that it has started.
+    // No probe would ever clear this failure.
     this.#failing.delete(formatAddress(endpoint));
   }
 
@@ -126,7 +126,7 @@ export class PeerReach {
     );
   }
 
-  /** Failures from while a server was down must not keep a hand-over from it once it is back. */
+  /** Reprobes a restarted server, so that stale failures do not block a leadership transfer. */
   #tryAgain(sid: bigint): void {
     if (this.#timer === undefined || this.#failing.size === 0 || this.#heard.has(sid)) return;
     const ports = this.#ports().filter((port) => port.sid === sid && port.kind === "quorum");
@@ -167,11 +167,11 @@ export class PeerReach {
         const { clock, logger } = this.#options;
         const streak = extendStreak(
           this.#failing.get(address),
-          error ?? "no answer",
+          error ?? "no response",
           clock.monotonicMs(),
           beganMs,
         );
-        // A server that is merely slow ends no handshake.
+        // A timeout is no handshake failure: the server may just be slow.
         this.#failing.set(address, { ...streak, stage: error === undefined ? "connect" : stage });
         if (!isWorthLogging(streak)) return;
         const failures = describeStreak(streak, streak.lastMs);

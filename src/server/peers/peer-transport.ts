@@ -1,4 +1,4 @@
-/** How the ports between servers get their sockets, and the plain way to do that. */
+/** The transport interface for connections between servers, and its plain TCP implementation. */
 import { createConnection, type Socket } from "node:net";
 import type { DialOptions } from "../tls/index.ts";
 

@@ -88,7 +88,7 @@ interface Link {
   sentCount: number;
 }
 
-/** Limits on memory are checked between turns, so a link rests after this much input. */
+/** Memory limits are checked between turns, so a link pauses after this much input. */
 const TURN_BYTES_MAX = 2 * 1024 * 1024;
 const CONNECT_TIMEOUT_MS = 5000;
 /** Longest silence of a link that is being closed, in ms. */
@@ -108,7 +108,7 @@ function endRequests(link: Link): void {
 }
 
 export class QuorumLinks {
-  /** Whether new links may agree on runs as packets. Without, they are those of ZooKeeper. */
+  /** Whether new links may negotiate run packets. Otherwise they use ZooKeeper's protocol. */
   offersRuns = true;
   readonly transport: PeerTransport;
   readonly #handlers: QuorumLinkHandlers;
@@ -337,7 +337,7 @@ export class QuorumLinks {
         stream.push(chunk);
       } catch (error) {
         if (!(error instanceof WireError)) throw error;
-        this.#logger.warn("Closing quorum link after bad bytes", {
+        this.#logger.warn("Closing quorum link: invalid data", {
           link: id,
           remote: peerAddress(socket),
           reason: error.message,

@@ -106,7 +106,7 @@ export class SaslTransport implements PeerTransport {
   stop(): void {
     this.#isStopped = true;
     this.#mechanism.stop?.();
-    for (const channel of this.#checks) channel.abort("the server stops");
+    for (const channel of this.#checks) channel.abort("the server is shutting down");
   }
 
   async #logIn(socket: Socket, host: string, done: () => void): Promise<void> {
@@ -117,7 +117,7 @@ export class SaslTransport implements PeerTransport {
         await presentLogin(channel, this.#mechanism, host);
       } catch (error) {
         socket.destroy(toError(error));
-        this.#fail(socket, "Cannot log in to a server", remote, error);
+        this.#fail(socket, "Cannot authenticate to a server", remote, error);
         return;
       } finally {
         channel.release();
@@ -137,7 +137,7 @@ export class SaslTransport implements PeerTransport {
         const acceptor = this.#mechanism.accept((host) => this.#admit(socket, host));
         this.#users.set(socket, await verifyLogin(channel, acceptor));
       } else if (isRequired) {
-        throw new SaslError("it does not log in, and quorum.auth.serverRequireSasl is on");
+        throw new SaslError("it did not authenticate, and quorum.auth.serverRequireSasl is on");
       }
     } catch (error) {
       this.#refuse(socket, { ip: remote, port: kind }, error);
@@ -155,7 +155,7 @@ export class SaslTransport implements PeerTransport {
     const [oldest] = this.#checks;
     if (oldest !== undefined && this.#checks.size >= CHECKS_MAX) {
       this.#checks.delete(oldest);
-      oldest.abort(`more than ${CHECKS_MAX} logins are under way`);
+      oldest.abort(`more than ${CHECKS_MAX} logins are in progress`);
     }
     const channel = new LoginChannel(socket, head, LOGIN_MS_MAX);
     this.#checks.add(channel);

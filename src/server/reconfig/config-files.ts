@@ -7,7 +7,7 @@
  *     zoo.cfg.bak                zoo.cfg as it was while it listed the members itself
  *
  * These files are for others. At its next start, this server uses `activeConfig` in its data
- * folder, and its log. So it is no failure if the folder cannot be written, such as a mounted
+ * directory, and its log. So a read-only configuration directory is fine, such as a mounted
  * ConfigMap: the server logs this once and continues. Each file is replaced as a whole.
  *
  * A server that is not a member keeps the files that list it, unlike ZooKeeper. Without them it
@@ -75,7 +75,7 @@ export class ConfigFiles {
   }
 
   async #write({ active, lastSeen }: Known): Promise<void> {
-    // The real path, because the name may be a link into another folder.
+    // The real path, because the name may be a symlink into another directory.
     const file = realpathSync(this.#options.file);
     const folder = new Folder(nodeFiles, dirname(file));
     const name = basename(file);
@@ -117,7 +117,7 @@ export class ConfigFiles {
     this.#hasComplained = true;
     const reason = messageOf(error);
     this.#options.logger.warn(
-      "Configuration file cannot be written: the members in force are kept in the data folder only",
+      "Cannot write the configuration file: membership is saved only in the data directory",
       { file: this.#options.file, reason },
     );
   }

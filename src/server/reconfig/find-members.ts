@@ -1,4 +1,4 @@
-/** Finds the members of the ensemble when a server starts, from its files and its data folder. */
+/** Determines the membership at startup, from the configuration files and the data directory. */
 import { join } from "node:path";
 import type { Logger } from "../../base/index.ts";
 import { quorumConfigOf, type ServerConfig } from "../../config/index.ts";
@@ -24,7 +24,7 @@ export interface Members {
   readonly files: ConfigFiles | undefined;
 }
 
-/** @throws ConfigError when the configuration in the data folder cannot be read. */
+/** @throws ConfigError when the configuration in the data directory cannot be read. */
 export async function findMembers(
   storage: Storage,
   { config, sid, logger }: FindMembersOptions,

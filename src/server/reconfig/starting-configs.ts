@@ -1,6 +1,6 @@
 /**
  * Chooses the configuration that a server starts with: the newest of those in its files and its
- * data folder. The files are easily outdated (a ConfigMap, a template, a backup).
+ * data directory. The files are easily outdated (a ConfigMap, a template, a backup).
  */
 import type { Logger } from "../../base/index.ts";
 import { ConfigError } from "../../config/index.ts";
@@ -19,7 +19,7 @@ export interface FoundConfigs {
   readonly stated: QuorumConfig;
   /** The configuration file, for messages. */
   readonly file: string;
-  /** The text that the data folder has recorded as in force; null if there is none. */
+  /** The active configuration saved in the data directory; null if there is none. */
   readonly recorded: string | null;
   /** The file with the recorded text, for messages. */
   readonly recordFile: string;
@@ -44,7 +44,7 @@ export function chooseActive(found: FoundConfigs, logger: Logger): QuorumConfig 
   if (stated.version > remembered.version) return stated;
   const text = (config: QuorumConfig): string => formatQuorumConfig({ ...config, version: 0n });
   if (text(stated) !== text(remembered)) {
-    logger.warn("The configuration file names other members than the ensemble has: these count", {
+    logger.warn("Ignoring outdated members in the configuration file: using the saved membership", {
       file,
       version: formatHex(remembered.version),
       members: [...remembered.servers.keys()],

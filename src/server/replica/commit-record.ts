@@ -1,6 +1,6 @@
 /**
- * Saves now and then how far the log is committed, so that a server knows after a restart what no
- * leader may take from it. The record is only a lower bound, and no write waits for it.
+ * Periodically saves the committed zxid, so that after a restart the server knows what no leader
+ * may truncate. The record is only a lower bound, and no write waits for it.
  */
 import type { Storage } from "../../storage/index.ts";
 import type { VolumeRecord } from "../../wire/index.ts";
@@ -24,7 +24,7 @@ export class CommitRecord {
     this.#storage = storage;
   }
 
-  /** A new epoch is due at once: it wins elections, also if older logs are put back beside it. */
+  /** Saves at once in a new epoch, which would win elections even if older logs were restored. */
   tick(nowMs: number): void {
     const { currentEpoch: epoch, isServing } = this.#peer;
     if (!isServing || (nowMs < this.#dueAtMs && epoch === this.#epoch)) return;
@@ -51,7 +51,7 @@ export class CommitRecord {
     return { ...record, wrongDigestZxid: this.#wrongSince ?? undefined };
   }
 
-  /** Never fails: the next write to the log meets any fault of the disk. */
+  /** Never rejects: the next log write will surface any disk error. */
   async save(): Promise<void> {
     const { committedZxid: committed, branch } = this.#peer.standing;
     const durable = this.#disk.durableZxid;

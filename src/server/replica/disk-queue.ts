@@ -1,6 +1,6 @@
 /**
  * Carries out the core's disk operations on the storage, in order. Consecutive appends become one
- * write and one sync; meanwhile the next appends gather (group commit). If the disk is full, the
+ * write and one fsync; meanwhile the next appends gather (group commit). If the disk is full, the
  * queue waits (`disk-space.ts`). Any other failure is final, because a server whose disk failed
  * must not continue.
  */
@@ -43,7 +43,7 @@ export class DiskQueue {
   #isRunning = false;
   #rollRequested = false;
   #idle: Promise<void> = Promise.resolve();
-  /** Start of the current sync. Not set while the history is replaced, which may take long. */
+  /** Start of the current fsync. Not set during a state replacement, which may take long. */
   #syncingSinceMs: number | undefined;
 
   constructor(storage: Storage, logger: Logger, handlers: DiskQueueHandlers) {
@@ -67,7 +67,7 @@ export class DiskQueue {
     return this.#waitingBytes;
   }
 
-  /** Whether so much waits for a full disk that the queue cannot take more for long. */
+  /** Whether the disk is full and the queued writes exceed their limit. */
   get isOverfull(): boolean {
     return this.#waitingBytes > WAITING_BYTES_MAX && this.#space.isFull;
   }

@@ -13,7 +13,7 @@ export interface DiskCondition {
   readonly fullForMs: number;
   /** Bytes of transactions that wait for the disk, full or not. */
   readonly waitingBytes: number;
-  /** Milliseconds since the current sync began; 0 when there is none. */
+  /** Milliseconds since the current fsync began; 0 when there is none. */
   readonly syncingForMs: number;
 }
 

@@ -14,12 +14,12 @@ export interface FileChecksOptions {
   readonly snapshots: SnapshotWriter;
   /** Returns the tree if it has only decided transactions. */
   readonly decidedTree: () => DataTree | undefined;
-  /** Called when a sync has failed: the server must not continue. */
+  /** Called when an fsync has failed: the server must not continue. */
   readonly diskFailed: (error: StorageError) => void;
 }
 
 const CHECK_EVERY_MS = 1000;
-/** So many checks make one that looks at all files. Only such a one follows a failure. */
+/** Every nth check covers all files. After a failure, only those checks run. */
 const CHECKS_PER_ROUND = 5;
 
 export class FileChecks {
@@ -71,7 +71,7 @@ export class FileChecks {
       if (error.code === "sync-failed") diskFailed(error);
       if (error.message === this.#failure) return;
       this.#failure = error.message;
-      logger.error("The files for the next start cannot be kept", { error });
+      logger.error("Failed to preserve the data files required for restart", { error });
     }
   }
 }

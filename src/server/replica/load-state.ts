@@ -56,7 +56,7 @@ export interface LoadedState {
 }
 
 /**
- * Loads the state at the start, like `loadState`. If the history is damaged and other servers have
+ * Loads the state at the start, like `loadState`. If the history is corrupt and other servers have
  * it, it is moved aside. The server then begins without a history, and has no vote until a leader
  * has sent it everything.
  * @throws StorageError with instructions, when no other server has the data.
@@ -71,11 +71,10 @@ export async function loadStateOrQuarantine(
     throw new StorageError(
       "corrupt-log",
       storage.isDamaged
-        ? "The history was damaged and is in a folder 'quarantine-<n>', and there is no other " +
-            "server to have it from: put it right there, move it back, and remove the " +
-            "file 'quarantined'"
-        : "The history was given up, and there is no other server to have one from: name the " +
-            "other servers, or restore the folder 'version-2/given-up-<n>' with 'ensemble restore'",
+        ? "The corrupt data was moved to 'quarantine-<n>', and there is no other server to " +
+        "resync from: repair it there, move it back, and remove the file 'quarantined'"
+        : "The data was set aside, and there is no other server to resync from: list the other " +
+        "servers, or restore the directory 'version-2/given-up-<n>' with 'ensemble restore'",
     );
   } catch (error) {
     if (!isDamage(error)) throw error;
@@ -87,10 +86,10 @@ export async function loadStateOrQuarantine(
 }
 
 const GIVE_UP =
-  "This server may have run alone. If its writes since then may be lost, run " +
+  "This server may have run alone. To discard its writes since then, run " +
   "'ensemble rejoin zoo.cfg --accept-data-loss' instead, and start it again.";
 
-/** Other servers lack the writes of an only voter. A disk without its record may have been one. */
+/** No other server has a sole voter's writes. Without a volume record, this may have been one. */
 async function mayHaveOwnWrites(storage: Storage): Promise<boolean> {
   const volume = await storage.readVolume();
   if (volume === null) return storage.hasLogNote();
@@ -101,18 +100,18 @@ function withInstructions(error: StorageError, ...more: string[]): StorageError 
   const { code, file = "", offset, message } = error;
   const lines = [
     message,
-    "No other server has this data, so nothing is repaired without you:",
-    "1. Copy the data folders, and work on the copy.",
-    "2. 'ensemble inspect verify <dataDir> [<dataLogDir>]' says what can be read.",
+    "No other server has this data, so it must be repaired manually:",
+    "1. Copy the data directories, and work on the copy.",
+    "2. 'ensemble inspect verify <dataDir> [<dataLogDir>]' shows what is readable.",
   ];
   if (code === "corrupt-log") {
     lines.push(
       `3. 'ensemble inspect log --recover ${file}' shows which transactions a repair would keep;`,
-      `   with --yes it writes them to '${file}.repaired', to take the log's place.`,
+      `   with --yes it writes them to '${file}.repaired', which can replace the log.`,
     );
   } else {
     lines.push(
-      "3. Put a backup of the folder in place, or remove the file if you can do without it.",
+      "3. Restore the directory from a backup, or remove the file if it is not needed.",
     );
   }
   return new StorageError(code, [...lines, ...more].join("\n"), {
@@ -130,7 +129,7 @@ export async function loadState(storage: Storage, options: LoadOptions): Promise
   const recovered = await storage.recover(target, options.recentCount, options.recentBytes);
   const { tree, mismatchCount, replayedCount, replayedBytes, gapBeforeZxid, isSettling } = target;
   if (mismatchCount > 0) {
-    options.logger.error("The recovered tree's digest is not the logged one", {
+    options.logger.error("Digest mismatch: the recovered tree's digest is not the logged one", {
       zxid: formatHex(recovered.lastZxid),
       transactions: mismatchCount,
     });

@@ -120,7 +120,7 @@ export class LogSync {
   #report(error: unknown): void {
     if (!(error instanceof StorageError)) throw error;
     if (error.isInterruption) return;
-    this.#options.logger.warn("The log cannot be read for learners", { reason: error.message });
+    this.#options.logger.warn("Cannot read the log to sync a learner", { reason: error.message });
   }
 }
 

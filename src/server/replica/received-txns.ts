@@ -28,6 +28,6 @@ function checkReceivedTxn(bytes: Buffer, start: number, end: number): void {
   } catch (error) {
     if (!(error instanceof WireError)) throw error;
     const zxid = end - start >= 20 ? formatHex(bytes.readBigInt64BE(start + 12)) : "without a zxid";
-    throw new WireError(error.code, `Cannot take transaction ${zxid}: ${error.message}`);
+    throw new WireError(error.code, `Cannot decode transaction ${zxid}: ${error.message}`);
   }
 }

@@ -48,9 +48,9 @@ export interface ReplicaOptions extends ReplicatedTreeOptions, LearnerEndpoints 
   readonly snapshotSizeFactor: number;
   /** Returns how much log may be written before the next snapshot. */
   readonly snapshotEvery: (nodeCount: number) => SnapshotInterval;
-  /** A leader steps down when a single sync of its disk takes this long. */
+  /** A leader steps down when a single fsync takes this long. */
   readonly diskStallLimitMs: number;
-  /** Whether a disk lacks room for new files. A log that was grown ahead hides that for long. */
+  /** Whether a disk lacks space for new files. Log preallocation can hide that for long. */
   readonly lacksRoom: () => boolean;
   /** Whether a tree that differs from a quorum's is set aside and fetched again. */
   readonly resyncs: boolean;

@@ -107,7 +107,7 @@ export class Replica {
     return !this.#state.isRight || this.#repair.differs;
   }
 
-  /** Why this server should not be given the lead, as far as its disk and its tree go. */
+  /** Why this server's disk or tree makes it ineligible for leadership. */
   #findIneligibility(): Ineligibility | undefined {
     if (this.#disk.condition.isFull || this.#options.lacksRoom()) return "disk-full";
     return this.#repair.differs ? "other-data" : undefined;
@@ -127,7 +127,7 @@ export class Replica {
     return this.#disk.condition;
   }
 
-  /** The longest request that every server accepts which gets its transaction, in bytes. */
+  /** The largest request size accepted by all servers that will receive its transaction. */
   get requestBytesMax(): number {
     return this.#options.frameLimits.inForce;
   }
@@ -215,8 +215,8 @@ export class Replica {
   }
 
   #work(nowMs: number): void {
-    if (this.#disk.isOverfull) this.peer.stepDown("The disk is full, and much waits for it");
-    if (this.#isStalledLeader()) this.peer.stepDown("The disk is stalled: one write does not end");
+    if (this.#disk.isOverfull) this.peer.stepDown("The disk and the write queue are full");
+    if (this.#isStalledLeader()) this.peer.stepDown("The disk is stalled: an fsync is hanging");
     this.peer.tick(nowMs);
     this.#commits.tick(nowMs);
     this.#commits.noteDigests(this.#state.wrongSince);

@@ -17,7 +17,7 @@ import type { JuteWriter, TxnHeader } from "../../wire/index.ts";
 import type { ServerMetrics } from "../metrics/index.ts";
 import { DigestHistory } from "./digest-history.ts";
 
-/** The tree at the start. It is no option, because options are kept and it may be replaced. */
+/** The initial tree. Not part of the options, which would retain it after a replacement. */
 export interface FirstTree {
   readonly tree: DataTree;
   /** Whether `tree` has parts of transactions that are still to be applied. */
@@ -55,7 +55,7 @@ export interface WaitingClients {
 export class ReplicatedTree {
   /** Recent digests of the tree, for comparing servers. */
   readonly digests = new DigestHistory();
-  /** The first of the last transactions whose digests were wrong; null after a right one. */
+  /** The zxid at which the current streak of digest mismatches began; null after a match. */
   wrongSince: bigint | null | undefined;
   readonly #options: ReplicatedTreeOptions;
   readonly #txn = new TxnView();
@@ -70,7 +70,7 @@ export class ReplicatedTree {
    * the tree has caught up.
    */
   #isSettling: boolean;
-  /** Whether the last transaction led to its digest. Only the first of many errors is logged. */
+  /** Whether the last digest matched. Only the first mismatch of a streak is logged. */
   #wasRight = true;
 
   constructor({ tree, isSettling }: FirstTree, options: ReplicatedTreeOptions) {
@@ -85,7 +85,7 @@ export class ReplicatedTree {
     return this.#tree;
   }
 
-  /** Whether the last transaction that was checked led to its digest. */
+  /** Whether the last checked transaction's digest matched. */
   get isRight(): boolean {
     return this.#wasRight;
   }
@@ -153,7 +153,7 @@ export class ReplicatedTree {
     metrics.digestMismatches += 1;
     if (!this.#wasRight) return;
     const { header, digest } = txn.decode();
-    logger.error("The tree's digest is not the one that was proposed", {
+    logger.error("Digest mismatch: the tree's digest is not the proposed one", {
       zxid: formatHex(header.zxid),
       expected: formatHex(digest?.treeDigest ?? 0n),
       actual: formatHex(this.#tree.digest),

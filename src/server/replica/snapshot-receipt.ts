@@ -83,7 +83,7 @@ export class SnapshotReceipt implements SnapshotTaker {
    * @throws StorageError `cancelled` when the body does not arrive completely, or makes no tree.
    */
   async *pieces(): AsyncGenerator<Buffer, void, undefined> {
-    if (this.#isTaken) throw givenUp("it cannot be taken again");
+    if (this.#isTaken) throw givenUp("it cannot be read twice");
     this.#isTaken = true;
     this.#link.release();
     for (;;) {
@@ -97,7 +97,7 @@ export class SnapshotReceipt implements SnapshotTaker {
         this.#tree = this.#finish();
         return;
       } else if (this.#isGone) {
-        throw givenUp("the link to the leader is gone");
+        throw givenUp("the connection to the leader was lost");
       } else {
         await new Promise<void>((resolve) => {
           this.#wake = resolve;
@@ -117,5 +117,5 @@ export class SnapshotReceipt implements SnapshotTaker {
 }
 
 function givenUp(reason: string): StorageError {
-  return new StorageError("cancelled", `Snapshot of the leader given up: ${reason}`);
+  return new StorageError("cancelled", `Snapshot transfer aborted: ${reason}`);
 }

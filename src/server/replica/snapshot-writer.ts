@@ -2,7 +2,7 @@
  * Takes snapshots of a tree that is in use. After a certain amount of log, a new log file is begun.
  * The tree is then written in the background, piece by piece between turns, and old files are
  * purged. A snapshot only shortens the log to replay, so a failed snapshot is reported and tried
- * again later. If a sync has failed, nobody knows what is on the disk, and the server must stop.
+ * again later. After a failed fsync, the state on disk is unknown, and the server must stop.
  */
 import type { Logger } from "../../base/index.ts";
 import { StorageError, isOutOfSpace } from "../../storage/index.ts";
@@ -25,7 +25,7 @@ export interface SnapshotWriterOptions {
   readonly purges: boolean;
   /** Called when a snapshot could not be written, or old files could not be purged. */
   readonly failed: () => void;
-  /** Called when the sync of a file or folder failed: the server must not continue. */
+  /** Called when the fsync of a file or directory failed: the server must not continue. */
   readonly diskFailed: (error: StorageError) => void;
 }
 
@@ -58,7 +58,7 @@ export class SnapshotWriter {
     this.#beginInterval(nodeCount);
   }
 
-  /** Counts log that has come without service: at the start, or from a leader while joining. */
+  /** Counts transactions applied while not serving: replayed at startup, or during a sync. */
   logged(transactions: number, payloadBytes: number): void {
     this.#transactionsLeft -= transactions;
     this.#bytesLeft -= payloadBytes;
@@ -188,7 +188,7 @@ export class SnapshotWriter {
 
   #checkWanted(generation: number): void {
     if (generation === this.#generation) return;
-    throw new StorageError("cancelled", "Snapshot given up: the leadership has ended");
+    throw new StorageError("cancelled", "Snapshot cancelled: the leadership has ended");
   }
 }
 

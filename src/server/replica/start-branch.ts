@@ -1,6 +1,6 @@
 /**
- * Keeps a start without the disk's voters from overruling them (decision 0032). Such a start begins
- * a branch. When the voters are back and no client has written, the branch is taken back.
+ * Keeps a server started without its former voters from overriding their history (decision 0032).
+ * Such a start begins a branch, which is rolled back if they return before any client has written.
  */
 import { randomUUID } from "node:crypto";
 import type { Logger } from "../../base/index.ts";
@@ -27,8 +27,8 @@ export interface Start {
 }
 
 /**
- * Makes the record of a restore fit the data. It goes if ZooKeeper has served from the data since.
- * It is missing if 0.2.0 made the restore, or if somebody has copied only the snapshot.
+ * Reconciles the restore record with the data. Drops it if ZooKeeper has served the data since.
+ * Recreates it if 0.2.0 made the restore, or if only the snapshot was copied.
  */
 export function settleRestore(volume: VolumeRecord, loaded: LoadedState): VolumeRecord {
   if (volume.historyId !== undefined) return volume;
@@ -43,14 +43,14 @@ export function settleRestore(volume: VolumeRecord, loaded: LoadedState): Volume
 }
 
 /**
- * Returns the record for a disk whose own was deleted. Nobody knows whether it ran alone, so it
- * counts only for other such disks.
+ * Returns a replacement for a deleted volume record. The server may have run alone, so its history
+ * id matches only other disks that have lost their record.
  */
 export async function nameLostRecord(volume: VolumeRecord, start: Start): Promise<VolumeRecord> {
   const { storage, loaded, logger } = start;
   if (loaded.isEmpty || volume.branch !== undefined || !(await storage.hasLogNote())) return volume;
-  logger.error("The file volume.json was deleted, so the branch of this disk is unknown", {
-    advice: "'ensemble status' names the choices if this server stays out",
+  logger.error("The file volume.json was deleted, so this disk's history is unknown", {
+    advice: "If this server does not join the quorum, run 'ensemble status' for the options",
   });
   return { ...volume, historyId: "unknown", branch: { isSettled: true } };
 }
@@ -67,9 +67,9 @@ export async function beginAlone(volume: VolumeRecord, start: Start): Promise<Vo
   }
   if (!(await hadOtherVoters(volume, start))) return { ...volume, branch: alone };
   start.logger.warn(
-    "This server runs alone, but its disk has served with other voters, which may have later " +
-      "writes. If that is a mistake, stop it and give it their server.N lines: it rejoins by " +
-      "itself until a client writes here",
+    "This server runs alone, but its data comes from an ensemble whose other voters may have " +
+    "later writes. If this is a mistake, stop it and add their server.N lines: it rejoins " +
+    "automatically unless a client has written here",
     { fromZxid: formatHex(lastZxid) },
   );
   const key = randomUUID();
@@ -79,7 +79,7 @@ export async function beginAlone(volume: VolumeRecord, start: Start): Promise<Vo
 }
 
 /**
- * Takes back what a server has logged alone, unless a client has written. Returns the former
+ * Rolls back what a server has logged alone, unless a client has written. Returns the former
  * history if it did; the caller must save its record, and load the state again.
  */
 export async function takeBackAlone(
@@ -100,7 +100,7 @@ export async function takeBackAlone(
   await storage.saveCurrentEpoch(before.currentEpoch);
   // It has promised the later epochs only to itself.
   if (branch?.origin?.cause === "alone") await storage.saveAcceptedEpoch(branch.origin.epoch - 1);
-  logger.info("No client has written while this server ran alone: it goes back to its history", {
+  logger.info("No client has written while this server ran alone: reverting to its old history", {
     zxid: formatHex(before.lastZxid),
   });
   return before;
@@ -121,7 +121,7 @@ async function hadOtherVoters({ branch }: VolumeRecord, start: Start): Promise<b
 /** Whether the log has all transactions after `from` up to `to`, and no write of a client. */
 async function hasNoWrites(storage: Storage, from: bigint, to: bigint): Promise<boolean> {
   if (to <= from) return to === from;
-  // A purge keeps the logs after each snapshot that it keeps, and the cut needs one up to `from`.
+  // A purge keeps the logs after each snapshot that it keeps, and truncating needs one up to `from`.
   const log = await storage.openHistory(from, true);
   if (log === null) return false;
   try {

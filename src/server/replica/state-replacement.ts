@@ -56,7 +56,7 @@ export class StateReplacement {
   async #discard(reason: string | undefined): Promise<bigint> {
     const { storage, untilSpace, replaced } = this.#options;
     replaced(new DataTree(), false);
-    const message = reason ?? "A quorum has another tree";
+    const message = reason ?? "The tree has diverged from the quorum";
     await untilSpace(() => storage.quarantine({ message, isGivenUp: reason !== undefined }));
     return this.#reload();
   }
@@ -89,7 +89,7 @@ export class StateReplacement {
       // The server has closed its links. Nobody needs the state any more, and the disk has the old
       // one.
       if (isStopped()) return lastZxid();
-      load.logger.warn("The state on disk is loaded again", { reason: error.message });
+      load.logger.warn("Reloading the state from disk", { reason: error.message });
       receipt.abandon();
       return undefined;
     } finally {

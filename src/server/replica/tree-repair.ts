@@ -1,18 +1,18 @@
 /**
- * Holds this server's tree against the one that a quorum has (decision 0028). If they differ,
- * the server sets its history aside and fetches the leader's.
+ * Compares this server's tree digest with the quorum's (decision 0028). If it has diverged, the
+ * server quarantines its data and resyncs from the leader.
  */
 import { formatHex } from "../../wire/index.ts";
 import { COMPARISONS_MAX, type DigestRequest } from "../../zab/index.ts";
 import type { ReplicaOptions } from "./replica-options.ts";
 
-/** With so many histories set aside, the fault comes back, and more would fill the disk. */
+/** This many quarantines indicate a recurring fault, and more would fill the disk. */
 const QUARANTINES_MAX = 3;
 
 type Options = Pick<ReplicaOptions, "peer" | "storage" | "logger" | "metrics" | "resyncs">;
 
 export class TreeRepair {
-  /** Whether the last comparison in this role found another tree than the quorum's. */
+  /** Whether the last comparison in this role found a mismatch. */
   differs = false;
   readonly #options: Options;
   /** This server's digests at the latest comparisons, by zxid. */
@@ -58,7 +58,7 @@ export class TreeRepair {
     metrics.digestMismatches += 1;
     const keptBecause = this.#findObstacle();
     if (!this.#isReported) {
-      logger.error("The tree's digest is not the one that a quorum has", {
+      logger.error("Digest mismatch: the tree's digest is not the quorum's", {
         zxid: formatHex(zxid),
         expected: formatHex(expected),
         actual: formatHex(actual),
@@ -73,8 +73,8 @@ export class TreeRepair {
     const { resyncs, storage } = this.#options;
     if (!resyncs) return "ensemble.resyncOnMismatch is false";
     if (storage.quarantineCount < QUARANTINES_MAX) return undefined;
-    // Somebody may have removed the folders. The next comparison then sees that.
+    // Somebody may have removed the directories. The next comparison then sees that.
     storage.recountQuarantines().catch(() => undefined);
-    return `there are ${QUARANTINES_MAX} folders 'quarantine-<n>' already`;
+    return `${QUARANTINES_MAX} 'quarantine-<n>' directories already exist`;
   }
 }

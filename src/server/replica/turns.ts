@@ -59,7 +59,7 @@ export class Turns {
 
   /**
    * Lets the next turn take the inputs of one more pass. Node accepts one connection in a pass, so
-   * each of many new sessions would otherwise cost its own packets and its own sync.
+   * each of many new sessions would otherwise cost its own packets and its own fsync.
    */
   extend(): void {
     this.#isExtended = true;

@@ -58,7 +58,7 @@ export async function settleVolume(
   const hasLoss = hasGap || (volume.committedZxid ?? -1n) > lastZxid;
   if (hasLoss) volume = withLoss(volume, found, start);
   else if (volume.branch?.isAlone === true && hasOtherVoters(config)) {
-    // An only voter has committed all that it has logged.
+    // A sole voter has committed all that it has logged.
     volume = { ...volume, committedZxid: lastZxid };
   }
   if (volume.isIncomplete) {
@@ -80,7 +80,7 @@ function withLoss(volume: VolumeRecord, found: FoundDisk, start: Start): VolumeR
   const { config, storage, logger } = start;
   if (storage.isQuarantined) return volume;
   if (found.isInitial) return { ...volume, committedZxid: undefined, isIncomplete: false };
-  // Without syncs, a loss of power may shorten the logs of all servers.
+  // Without fsync, a power failure may truncate the logs of all servers.
   if (!hasOtherVoters(config) || !config.forceSync) return { ...volume, committedZxid: undefined };
   logger.error("Committed transactions are missing from the log: were files deleted?", {
     committedZxid: formatHex(volume.committedZxid ?? 0n),

@@ -1,6 +1,6 @@
 /**
- * The planned end of this server's service: a stop, or a reconfiguration that ends its role. The
- * server takes no more requests from clients and learners, and completes those that it has.
+ * Drains the server before a graceful shutdown, or a reconfiguration that ends its role: accepts no
+ * more requests from clients and learners, and completes those in flight.
  */
 import type { PeerEvent } from "../../zab/index.ts";
 import type { ClientConnection } from "../clients/client-connection.ts";

@@ -1,7 +1,6 @@
 /**
- * Hands the leadership over, on request, before this server stops, and before the zxid counter
- * ends. The core does the hand-over; this class makes the server's clients wait, and finds out the
- * outcome.
+ * Transfers leadership on request, before shutdown, and before the zxid counter overflows. The core
+ * performs the transfer; this class pauses the server's clients and reports the outcome.
  */
 import type { Clock, Logger } from "../../base/index.ts";
 import { PacketType, zxidCounter } from "../../wire/index.ts";
@@ -16,13 +15,13 @@ type Refusal = HandOverProblem | "not-leading" | "unreachable";
 /** The outcome of a request to hand over. */
 export type HandOverOutcome =
   | { readonly kind: "handed-over"; readonly leader: bigint; readonly tookMs: number }
-  /** The hand-over did not begin: the problem, and the current leader, if there is one. */
+  /** The transfer did not begin: the problem, and the current leader, if there is one. */
   | {
       readonly kind: "refused";
       readonly problem: Refusal;
       readonly leader: bigint | undefined;
     }
-  /** The hand-over began but failed: this server still leads, or it knows of no leader. */
+  /** The transfer began but failed: this server still leads, or it knows of no leader. */
   | {
       readonly kind: "failed";
       readonly problem: HandOverFailure | "not-elected" | "no-leader";
@@ -41,9 +40,7 @@ export interface LeadershipOptions {
 /** Longest wait for the next leader, in ms. */
 const OUTCOME_MS_MAX = 5000;
 
-/**
- * From this counter on, a leader hands over. It leaves some tries at the highest rate of writes.
- */
+/** The counter that triggers a transfer. Leaves time for retries at the maximum write rate. */
 const LATE_COUNTER = 2 ** 32 - 2 ** 22;
 const RETRY_MS = 5000;
 
@@ -58,7 +55,7 @@ export class Leadership {
     this.#options = options;
   }
 
-  /** True if a hand-over runs, during which no request may go to the leader. */
+  /** True if a transfer is in progress, during which no request may go to the leader. */
   get isChanging(): boolean {
     return this.#options.hold.isOn;
   }
@@ -80,16 +77,16 @@ export class Leadership {
     const startedAtMs = clock.monotonicMs();
     replica.schedule();
     hold.hold(startedAtMs);
-    logger.info("Handing over the leadership", { target });
+    logger.info("Transferring leadership", { target });
     const next = await this.#nextLeader();
     const tookMs = Math.round(clock.monotonicMs() - startedAtMs);
     if (next === undefined || (stays ? peer.leader === leader : next === leaderSid)) {
       const afterElection = next === undefined ? "no-leader" : "not-elected";
       const why = peer.leader === leader ? leader.handOver.failure : afterElection;
-      logger.warn("The leadership was not handed over", { target, leader: next, why, tookMs });
+      logger.warn("Leadership transfer failed", { target, leader: next, why, tookMs });
       return { kind: "failed", problem: why, leader: next };
     }
-    logger.info("The leadership was handed over", { leader: next, tookMs });
+    logger.info("Leadership transfer completed", { leader: next, tookMs });
     return { kind: "handed-over", leader: next, tookMs };
   }
 
@@ -103,7 +100,7 @@ export class Leadership {
     if (leader?.handOver.canBeSpared === true) await this.handOver(undefined);
   }
 
-  /** Begins a new epoch by a hand-over if the counter nears its end. Call at each turn. */
+  /** Starts a new epoch by a transfer if the zxid counter nears overflow. Call at each turn. */
   keep(nowMs: number): void {
     const { peer } = this.#options.replica;
     const { leader } = peer;

@@ -96,7 +96,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
   /** The connection of the session whose transaction is being applied. */
   #asker: ClientConnection | undefined;
   #reads: ReadService;
-  /** The core serves up to a turn before its role event has prepared the sessions. */
+  /** The core may be serving for up to a turn before its role event sets up the sessions. */
   #isRoleReady = false;
 
   /** Fires the watches of each change, and counts them. */
@@ -306,7 +306,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     this.departure.event(event);
     if (event.kind === "role") this.#changeRole(event);
     else if (event.kind === "learner-lost") {
-      this.#options.logger.info("Learner is gone", { learner: event.sid });
+      this.#options.logger.info("Learner disconnected", { learner: event.sid });
       // Archivers come and go.
       if (this.replica.peer.membership.config?.servers.has(event.sid) === true)
         this.#options.events.addLoss(event);
@@ -425,16 +425,16 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
   }
 }
 
-/** Such nodes show that the servers that took them had a higher limit. */
+/** Such znodes were written under a higher `jute.maxbuffer`. */
 function warnOfLargeNodes(tree: DataTree, limit: number, logger: Logger): void {
   const nodes = tree.table.longerThan(limit - REQUEST_EXTRA_BYTES);
   const [largest] = nodes.sort((left, right) => right.dataLength - left.dataLength);
   if (largest === undefined) return;
-  logger.warn("Nodes are larger than jute.maxbuffer: writing them again ends the connection", {
+  logger.warn("Znodes exceed jute.maxbuffer: a client that rewrites them is disconnected", {
     count: nodes.length,
     largest: largest.path,
     bytes: largest.dataLength,
     limit,
-    advice: "Give all servers the -Djute.maxbuffer with which the nodes were written",
+    advice: "Give all servers the -Djute.maxbuffer with which the znodes were written",
   });
 }

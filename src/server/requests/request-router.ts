@@ -247,7 +247,7 @@ export class RequestRouter {
     const bytes = body.length + REQUEST_HEADER_BYTES;
     const limit = replica.requestBytesMax;
     if (bytes <= limit) return false;
-    complaints.warn("Closing a client's connection: not all members take so long a request", {
+    complaints.warn("Closing client connection: request exceeds a member's jute.maxbuffer", {
       session: formatHex(sessionId),
       bytes,
       limit,

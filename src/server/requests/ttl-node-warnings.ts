@@ -1,7 +1,7 @@
 /**
  * Warns about TTL nodes when ZooKeeper servers may not know them. A ZooKeeper server without
  * `extendedTypesEnabled` takes a TTL node for an ephemeral node whose session is gone. It deletes
- * the node, only in its own tree, when it begins to lead or is started standalone on the folder.
+ * the node, only in its own tree, when it begins to lead or is started standalone on the data.
  * The protocol does not show a server's setting. Ensemble servers keep TTL nodes whatever the
  * setting.
  */
@@ -41,7 +41,7 @@ export class TtlNodeWarnings {
       if (knowsHandOver || this.#told.has(sid)) continue;
       this.#told.add(sid);
       const message =
-        "TTL node made: a member of ZooKeeper's needs extendedTypesEnabled to keep it";
+        "TTL node created: a ZooKeeper member needs extendedTypesEnabled to keep it";
       this.#logger.warn(message, { member: sid });
     }
   }

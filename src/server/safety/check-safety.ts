@@ -24,7 +24,7 @@ export async function checkSafety(config: ServerConfig, clock: Clock): Promise<S
   let unread: string | null = null;
   const openHeirs = new OpenHeirs(config.live.inheritingPaths);
   const openNodes = await readOpenNodes(config, openHeirs).catch((error: unknown) => {
-    unread = `the ACLs of the nodes are not checked: ${messageOf(error)}`;
+    unread = `znode ACLs were not checked: ${messageOf(error)}`;
     return null;
   });
   const findings = findRisks({
@@ -58,6 +58,6 @@ async function readOpenNodes(config: ServerConfig, heirs: OpenHeirs): Promise<Op
     { ...folders, snapshotZxidMax: snapshotZxid },
     { beginSnapshot: () => ({ sink, finish: ignore }), replay: ignore },
   );
-  if (again.snapshotZxid !== snapshotZxid) throw new Error("the snapshot was removed meanwhile");
+  if (again.snapshotZxid !== snapshotZxid) throw new Error("the snapshot was deleted mid-check");
   return acls.openNodes;
 }

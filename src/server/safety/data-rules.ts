@@ -12,7 +12,7 @@ export const DATA_RULES: readonly SafetyRule[] = [
     code: "open_root",
     find: ({ openNodes }) =>
       openNodes?.isRootOpen === true &&
-      "Everybody may administer the root node, which guards the admin commands",
+      "Anyone can administer the root znode, whose ACL protects the admin commands",
     advice: "Set an ACL on / that names the administrators",
   },
   {
@@ -29,24 +29,24 @@ export const DATA_RULES: readonly SafetyRule[] = [
     code: "open_inheriting_nodes",
     find: ({ openHeirs: { count, paths } }) =>
       count > 0 &&
-      `ensemble.acl.inherit covers ${count} open ${count === 1 ? "node" : "nodes"}: ` +
+      `ensemble.acl.inherit covers ${count} open ${count === 1 ? "znode" : "znodes"}: ` +
         `${paths.join(", ")}${count > paths.length ? ", and more" : ""}`,
-    advice: "Close them with the shell's 'setAcl -R', because only new nodes inherit",
+    advice: "Restrict them with the shell's 'setAcl -R': only new znodes inherit ACLs",
   },
   {
     code: "missing_inheriting_paths",
     find: ({ openHeirs: { missing }, openNodes }) =>
       openNodes !== null &&
       missing.size > 0 &&
-      `ensemble.acl.inherit names paths without a node: ${[...missing].join(", ")}`,
-    advice: "Correct the paths, or create the nodes with their ACLs",
+      `ensemble.acl.inherit lists paths that do not exist: ${[...missing].join(", ")}`,
+    advice: "Correct the paths, or create the znodes with their ACLs",
   },
   {
     code: "uneven_inheritance",
     find: ({ votersWithoutInheritance: ids }) =>
       ids.length > 0 &&
       `These voters are not known to have the same ensemble.acl.inherit: ${ids.join(", ")}`,
-    advice: "Give all voters the same paths, because only those of the leader count",
+    advice: "Give all voters the same paths: only the leader's setting applies",
   },
   {
     code: "plain_files",
@@ -69,19 +69,19 @@ export const DATA_RULES: readonly SafetyRule[] = [
   {
     code: "key_beside_data",
     find: ({ keyBesideData: file }) =>
-      file !== null && `The key file ${file} is in a data folder, so each copy of that has it`,
+      file !== null && `The key file ${file} is in a data directory, so data copies include it`,
     advice: "Move it to another disk, and rotate the key",
   },
   {
     code: "readable_files",
     find: ({ readableFiles: files }) =>
       files.length > 0 && `Every user of this machine can read ${files.join(", ")}`,
-    advice: "Take that right away with chmod o-rwx",
+    advice: "Restrict the permissions with chmod o-rwx",
   },
   {
     code: "unsynced_log",
     find: ({ config }) =>
-      !config.forceSync && "The log is not synced, so a power cut loses acknowledged writes",
+      !config.forceSync && "The log is not fsynced, so a power failure loses acknowledged writes",
     advice: "Remove forceSync",
   },
 ];
@@ -90,7 +90,7 @@ function describeOldFiles({ plainFiles }: SafetyFacts): string | false {
   if (plainFiles === null) return false;
   const { history, problem } = plainFiles;
   if (history[0] === undefined) {
-    return problem !== null && `The data folders may have plain logs or snapshots: ${problem}`;
+    return problem !== null && `Some logs or snapshots may be unencrypted: ${problem}`;
   }
   const what = history.length === 1 ? "log or snapshot is" : "logs or snapshots are";
   return `${history.length} ${what} not encrypted, such as ${history[0]}`;
@@ -109,5 +109,5 @@ function describeAuditLog({ config, plainFiles }: SafetyFacts): string | false {
 }
 
 function describeNodes(verb: string, count = 0): string | false {
-  return count > 0 && `Everybody may ${verb} ${count} ${count === 1 ? "node" : "nodes"}`;
+  return count > 0 && `Anyone can ${verb} ${count} ${count === 1 ? "znode" : "znodes"}`;
 }

@@ -1,4 +1,4 @@
-/** Finds the secrets and the data of a server that lie where others get at them. */
+/** Finds secrets and data files that are exposed to other users. */
 import { readdir, realpath, stat } from "node:fs/promises";
 import path from "node:path";
 import { jaasPathOf, type ServerConfig } from "../../config/index.ts";
@@ -6,10 +6,10 @@ import { VERSION_FOLDER } from "../../storage/index.ts";
 
 const OTHERS_READ = 0o004;
 const OTHERS_ENTER = 0o001;
-/** The files of a folder mostly have one mode, so a few stand for all. */
+/** Files in a directory usually share one mode, so a sample is enough. */
 const SAMPLES_MAX = 20;
 
-/** Returns the files and data folders that every user of the machine can read. */
+/** Returns the world-readable files and data directories. */
 export async function findReadableFiles(config: ServerConfig): Promise<string[]> {
   const found: string[] = [];
   for (const file of new Set(secretFilesOf(config))) if (await isReadable(file)) found.push(file);
@@ -20,7 +20,7 @@ export async function findReadableFiles(config: ServerConfig): Promise<string[]>
   return found;
 }
 
-/** Returns the key file if it is inside a data folder, also by way of a link; else null. */
+/** Returns the key file if it is inside a data directory, following symlinks; else null. */
 export async function findKeyBesideData(config: ServerConfig): Promise<string | null> {
   const { diskEncryption, dataDir, dataLogDir } = config;
   if (diskEncryption === null) return null;
@@ -63,7 +63,7 @@ async function hasReadableData(folder: string): Promise<boolean> {
   return false;
 }
 
-/** A file that this user cannot look at is not readable for everybody either. */
+/** Whether a file is world-readable. One that this user cannot stat is not. */
 async function isReadable(file: string): Promise<boolean> {
   try {
     let place = await realpath(file);

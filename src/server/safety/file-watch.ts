@@ -1,4 +1,4 @@
-/** Keeps track of what a server's files give away. */
+/** Tracks unencrypted and exposed files for the safety report. */
 import type { Clock } from "../../base/index.ts";
 import type { ServerConfig } from "../../config/index.ts";
 import { findPlainFiles } from "../../storage/index.ts";

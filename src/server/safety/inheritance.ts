@@ -68,7 +68,7 @@ export class Inheritance {
 
   /** Returns a learner's list of active sessions with its checksum before it. */
   addTo(report: Buffer): Buffer {
-    // A follower that passes on an observer's figure would seem to have the key itself.
+    // Observers send none: a follower that relays it would appear to have the setting itself.
     const checksum = this.#replica.peer.role === "following" ? this.#checksum : 0;
     return withFigure(PingFigure.inheritance, checksum, report);
   }

@@ -22,15 +22,15 @@ export const PORT_RULES: readonly SafetyRule[] = [
     find: (facts) =>
       hasPlainClients(facts) &&
       facts.config.auth.schemes.has(scheme) &&
-      `${secrets} of the scheme ${scheme} are accepted in clear text`,
-    advice: "Close the plain client port, or switch the scheme off",
+      `${secrets} (${scheme} scheme) are accepted in clear text`,
+    advice: "Close the plaintext client port, or disable the scheme",
   })),
   {
     code: "anonymous_clients",
     find: (facts) =>
       admitsStrangers(facts) &&
       !requiresProof(facts) &&
-      "Clients are served without a verified identity",
+      "Clients can connect without authentication",
     advice: "Require certificates, or set enforce.auth.schemes without ip and digest",
   },
   {
@@ -38,11 +38,11 @@ export const PORT_RULES: readonly SafetyRule[] = [
     find: (facts) => {
       const words = REVEALING_WORDS.filter((word) => facts.config.live.fourLetterWords.has(word));
       const isOpen = words.length > 0 && admitsStrangers(facts);
-      return isOpen && `Anybody can list sessions with ${words.join(", ")}`;
+      return isOpen && `Anyone can list sessions with ${words.join(", ")}`;
     },
     advice:
-      "Remove these words from 4lw.commands.whitelist. That hides clients and paths, but ids of " +
-      "sessions can be guessed: only required certificates keep strangers from a session",
+      "Remove these words from 4lw.commands.whitelist to hide clients and paths. Session ids " +
+      "can still be guessed: only mutual TLS prevents session hijacking",
   },
   {
     code: "plain_quorum",
@@ -57,8 +57,8 @@ export const PORT_RULES: readonly SafetyRule[] = [
     find: (facts) =>
       hasOpenQuorumPorts(facts) &&
       !checksServers(facts) &&
-      "Others than the members can connect as servers",
-    advice: "Require sslQuorum with its checks of hosts, or set quorum.auth.serverRequireSasl",
+      "Non-members can connect as servers",
+    advice: "Require sslQuorum with hostname verification, or set quorum.auth.serverRequireSasl",
   },
   {
     code: "plain_admin_port",
@@ -76,7 +76,7 @@ export const PORT_RULES: readonly SafetyRule[] = [
       return (
         hasOpenAdminPort(facts) &&
         !isGuarded &&
-        "Anybody can list sessions and paths at the admin port"
+        "Anyone can list sessions and paths at the admin port"
       );
     },
     advice: "Set admin.forceHttps and admin.needClientAuth, or bind the port to loopback",

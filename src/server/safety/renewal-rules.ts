@@ -15,21 +15,21 @@ export const RENEWAL_RULES: readonly SafetyRule[] = [
   {
     code: "certificate_ends_soon",
     find: (facts) => describeEnds(facts, "The certificate or its issuer", chainValidities),
-    advice: "Replace the files, which needs no restart",
+    advice: "Rotate the certificate files; no restart is needed",
   },
   {
     code: "crl_ends_soon",
     find: (facts) => describeEnds(facts, "A revocation list", ({ files }) => files.lists),
-    advice: "Replace the list, because handshakes fail after its end",
+    advice: "Replace the CRL: TLS handshakes fail once it expires",
   },
   {
     code: "token_keys_stale",
     find: ({ tokenKeysProblem }) => tokenKeysProblem ?? false,
-    advice: "Repair the source of the keys; until then, withdrawn keys count and new ones do not",
+    advice: "Fix the JWT key source; until then, revoked keys are accepted and new ones are not",
   },
 ];
 
-/** Returns those of the key store's certificates, and of an authority that ends before them. */
+/** Returns the validity periods of the certificates in use, and of a CA that expires earlier. */
 function chainValidities({ files }: Credentials): Validity[] {
   const endMs = chainEndMs(files);
   const earlier = files.trusted.filter(({ validToDate }) => validToDate.getTime() === endMs);

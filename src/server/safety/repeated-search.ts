@@ -1,4 +1,4 @@
-/** A fact that takes time to find out, for a report that cannot wait. */
+/** Caches the result of a slow scan, and refreshes it in the background. */
 import type { Clock } from "../../base/index.ts";
 
 export class RepeatedSearch<Found> {

@@ -8,9 +8,9 @@ import type { ServerTls } from "../tls/index.ts";
 export interface FileFacts {
   /** Null unless the server encrypts. */
   readonly plainFiles: PlainFiles | null;
-  /** Files with secrets, and folders with plain data, that every user of the machine can read. */
+  /** World-readable secret files and unencrypted data directories. */
   readonly readableFiles: readonly string[];
-  /** The key file, if it is inside a data folder. */
+  /** The key file, if it is inside a data directory. */
   readonly keyBesideData: string | null;
 }
 

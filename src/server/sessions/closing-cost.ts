@@ -1,7 +1,7 @@
 /** Estimates the work of ending a session, which is one transaction. The unit is a deleted node. */
 import type { DataTree, WatchTable } from "../../tree/index.ts";
 
-/** No further session starts to end while so much is under way. Clients' writes queue behind it. */
+/** Limits the cost of session closes in flight, because client writes queue behind them. */
 export const CLOSING_COST_MAX = 2000;
 
 const SESSION_COST = 3;

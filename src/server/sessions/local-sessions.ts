@@ -32,10 +32,7 @@ export class LocalSessions {
     this.#tracker.track(id, timeoutMs, this.#clock.nowMs());
   }
 
-  /**
-   * Notes a sign of life, or a client that returns; returns false when there is no such session
-   * here.
-   */
+  /** Records a heartbeat or a reconnect; returns false if there is no such session here. */
   touch(id: bigint, timeoutMs: number): boolean {
     return this.#tracker.touch(id, this.#clock.nowMs(), timeoutMs);
   }

@@ -1,7 +1,7 @@
 /**
- * Figures that a learner tells its leader with each PING. They stand before the list of active
- * sessions, as the timeouts of sessions that cannot exist. ZooKeeper and earlier releases ignore an
- * unknown session.
+ * Values that a learner piggybacks on each PING to its leader. They precede the list of active
+ * sessions, encoded as the timeouts of sessions that cannot exist. ZooKeeper and earlier releases
+ * ignore unknown sessions.
  */
 
 /** The ids of these sessions. */
@@ -9,7 +9,7 @@ export const PingFigure = { clientMemory: 0n, inheritance: 1n } as const;
 
 const ENTRY_BYTES = 12;
 
-/** Returns a list of active sessions with a figure before it. A figure of 0 is left out. */
+/** Prepends a value to a list of active sessions. A value of 0 is omitted. */
 export function withFigure(id: bigint, figure: number, report: Buffer): Buffer {
   if (figure === 0) return report;
   const entry = Buffer.alloc(ENTRY_BYTES);

@@ -1,6 +1,6 @@
 /**
  * The clock by which sessions expire. It stands still while this process is stalled, so that no
- * session expires whose signs of life could not be read in time. A long pause between two turns
+ * session expires whose heartbeats could not be read in time. A long pause between two turns
  * counts as a stall. Pauses count only while clients are served, not between two such periods.
  */
 import type { Clock } from "../../base/index.ts";
@@ -36,7 +36,7 @@ export class SessionClock {
   }
 
   /**
-   * Returns whether to check for expired sessions, after this turn's signs of life. Call at each
+   * Returns whether to check for expired sessions, after this turn's heartbeats. Call at each
    * turn.
    */
   isDue(): boolean {

@@ -1,6 +1,6 @@
 /**
  * Tracks which connection here serves which session. It opens new sessions, resumes old ones with
- * the leader's consent, and reports signs of life. On a leader, it also admits requests and ends
+ * the leader's consent, and reports heartbeats. On a leader, it also admits requests and ends
  * sessions whose time is up (ZooKeeper 3.9 `SessionTrackerImpl`, `LearnerSessionTracker`). It
  * submits createSession and closeSession through its host, and is called when they are applied. It
  * opens and ends local sessions alone, and makes them global when they need it.
@@ -231,7 +231,7 @@ export class SessionService {
     }
   }
 
-  /** Notes a sign of life, once until the next report. */
+  /** Notes a heartbeat, once until the next report. */
   touch(connection: ClientConnection): void {
     this.#touches.add(connection);
   }

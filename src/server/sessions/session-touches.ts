@@ -1,5 +1,5 @@
 /**
- * The sessions with signs of life since the last check: those whose clients are connected here, and
+ * The sessions with heartbeats since the last check: those whose clients are connected here, and
  * those that observers behind this server report. Each session counts once between two checks.
  */
 import { JuteWriter, JuteReader } from "../../wire/index.ts";

@@ -1,6 +1,6 @@
 /**
- * Reads the values of a PKCS12 store. Unlike DER, its encoding may leave a length open and cut a
- * string into pieces. Bouncy Castle and Mozilla's tools write it so.
+ * Reads the BER values of a PKCS12 store. Unlike DER, BER allows indefinite lengths and constructed
+ * strings, which Bouncy Castle and Mozilla's tools write.
  */
 import { readDer, type DerField } from "../../base/index.ts";
 import { IS_CONSTRUCTED } from "./signed-fields.ts";
@@ -9,7 +9,7 @@ const OPEN_LENGTH = 0x80;
 const DEPTH_MAX = 32;
 
 function damaged(expected: string): Error {
-  return new Error(`it is damaged: expected ${expected}`);
+  return new Error(`it is corrupt: expected ${expected}`);
 }
 
 /** Returns the first value in `bytes`. */

@@ -1,7 +1,7 @@
-/** How certificates relate to each other and to the time. */
+/** Builds certificate chains and checks validity periods. */
 import type { X509Certificate } from "node:crypto";
 
-/** No chain that is followed has more certificates. */
+/** Maximum chain depth. */
 export const LINKS_MAX = 10;
 
 export function isValidAt({ validFromDate, validToDate }: X509Certificate, nowMs: number): boolean {

@@ -12,7 +12,7 @@ export interface Trust {
 const CLIENT_AUTH = "1.3.6.1.5.5.7.3.2";
 /** The identifier 2.5.29.30, as DER. */
 const NAME_CONSTRAINTS = Buffer.from("0603551d1e", "hex");
-const UNKNOWN_CHAIN = "its chain cannot be compared with the revocation lists";
+const UNKNOWN_CHAIN = "its chain cannot be checked against the revocation lists";
 
 /**
  * Returns the reason why the revocation lists do not clear a chain that OpenSSL has verified; null
@@ -47,7 +47,7 @@ export function revocationProblem(
 /**
  * Returns the reason why `files` do not vouch for a certificate; null if they do. OpenSSL has
  * checked its usage and its constraints in a handshake with other files: the admin port trusts the
- * authorities of the servers, but only those of the clients may name an identity.
+ * quorum CAs, but only the client CAs may establish an identity.
  *
  * @param handshake - the files of that handshake. Node.js 24 does not tell the issuers that a
  * caller has sent, so only those of the two trust stores are known.
@@ -73,18 +73,18 @@ export function chainProblem(
     problem ??= listProblem(own, issuer, lists, nowMs);
     link = issuer;
   }
-  return "the trust store for clients lacks its issuer";
+  return "the client trust store lacks its issuer";
 }
 
-/** True if two authorities have one name. Without key identifiers, OpenSSL tries only the first. */
+/** True if two CAs share a subject. Without key identifiers, OpenSSL tries only the first. */
 export function hasNamesakes(trusted: readonly X509Certificate[]): boolean {
   return new Set(trusted.map(({ subject }) => subject)).size < trusted.length;
 }
 
 /**
- * True if one of several authorities with one name has issued a client's certificate directly.
- * OpenSSL reports only its last error, so this repeats the checks that it may have hidden. An
- * authority with constraints on names is left to OpenSSL.
+ * True if one of several CAs with the same subject directly issued a client certificate. OpenSSL
+ * reports only its last error, so this repeats the checks that it may have hidden. A CA with name
+ * constraints is left to OpenSSL.
  */
 export function isOfNamesake(
   own: X509Certificate,

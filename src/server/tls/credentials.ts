@@ -1,7 +1,7 @@
 /**
- * The key and the certificates in force for one use of TLS. Changed files replace them for new
- * connections, unless they cannot be read or have a flaw that the files in force do not have. So a
- * flaw that is there already never blocks a renewal.
+ * The active key and certificates for one use of TLS. Changed files replace them for new
+ * connections, unless they are unreadable or introduce a new kind of problem. So an existing
+ * problem never blocks a certificate rotation.
  */
 import { messageOf, type Clock, type Logger } from "../../base/index.ts";
 import type { TlsSettings } from "../../config/index.ts";
@@ -22,7 +22,7 @@ export interface CredentialsOptions {
   readonly audit?: AccessAudit;
   /** Returns the hosts that a key should be for. */
   readonly hosts?: () => readonly string[];
-  /** Finds flaws that matter only for this use. */
+  /** Finds problems specific to this use. */
   readonly moreFlaws?: (files: TlsFiles) => readonly Flaw[];
 }
 
@@ -34,7 +34,7 @@ export class Credentials<Settings extends TlsSettings = TlsSettings> {
   /** The facts from which the keys of each set of files were chosen. */
   readonly #grounds = new WeakMap<TlsFiles, string>();
   #files: TlsFiles;
-  /** Newer files with a flaw. It may pass, as that of a certificate that is not valid yet. */
+  /** Newer files with a problem that may be transient, such as a not yet valid certificate. */
   #waiting: TlsFiles | null = null;
   #refusal: string | null = null;
 
@@ -91,7 +91,7 @@ export class Credentials<Settings extends TlsSettings = TlsSettings> {
     return files;
   }
 
-  /** Takes the next key of a store when the time of a certificate begins or ends. */
+  /** Reselects the key when a certificate in the store becomes valid or expires. */
   #chooseAgain(): void {
     const before = this.#files;
     this.#files = this.#withBestKeys(before);
@@ -129,7 +129,7 @@ export class Credentials<Settings extends TlsSettings = TlsSettings> {
 
   #announce(files: TlsFiles): void {
     const fields = { use: this.use, fingerprint: files.own.fingerprint256 };
-    this.#options.logger.info("Changed certificates are in force", fields);
+    this.#options.logger.info("Reloaded TLS certificates", fields);
     this.#options.audit?.certificatesChanged(this.use, files);
   }
 
@@ -137,7 +137,7 @@ export class Credentials<Settings extends TlsSettings = TlsSettings> {
     if (reason === this.#refusal) return;
     this.#refusal = reason;
     const fields = { use: this.use, reason };
-    this.#options.logger.warn("Changed certificates cannot be used: the ones before stay", fields);
+    this.#options.logger.warn("Cannot reload TLS certificates; keeping the previous ones", fields);
     this.#options.audit?.certificatesRefused(this.use, reason);
   }
 

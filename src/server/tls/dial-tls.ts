@@ -54,8 +54,8 @@ export function dialTls(
 /** Explains an error of a socket from `dialTls` before its `secureConnect`. */
 export function explainDialError(error: NodeJS.ErrnoException): string {
   if (/PROTOCOL_VERSION|UNSUPPORTED_PROTOCOL/u.test(error.code ?? "")) {
-    return "it speaks another version of TLS: compare ssl.quorum.enabledProtocols and .protocol";
+    return "TLS version mismatch: compare ssl.quorum.enabledProtocols and .protocol";
   }
   if (error.code !== "ECONNRESET") return error.message.trim();
-  return "it ended the handshake: it accepts no TLS, or refuses this server's certificate";
+  return "it aborted the handshake: it does not accept TLS, or refuses this server's certificate";
 }

@@ -1,7 +1,6 @@
 /**
- * Notices when the files of one use of TLS change. File events would not do: a kubelet replaces a
- * link to the folder, and touches no file. A look costs one `stat` for each file. The content is
- * compared only after that has shown something new.
+ * Polls TLS files for changes. File events would miss them: the kubelet swaps a directory symlink
+ * and touches no file. A poll costs one `stat` per file; content is compared only if that changed.
  */
 import { hash } from "node:crypto";
 import { statSync } from "node:fs";
@@ -25,7 +24,7 @@ export class FileChanges {
     this.look(nowMs);
   }
 
-  /** Returns whether the content differs from that at the last look. Read the files afterwards. */
+  /** Returns whether the content has changed since the last poll. Read the files afterwards. */
   look(nowMs: number): boolean {
     const outside = this.#describe((path) => {
       const { dev, ino, size, mtimeMs, ctimeMs } = statSync(path);
@@ -39,7 +38,7 @@ export class FileChanges {
     this.#content = this.#describe((path) =>
       hash("sha256", readUserBytes(path, CRL_FILE_BYTES_MAX)),
     );
-    // A failure to read may pass, as when the process has too many files open.
+    // A read error may be transient, such as EMFILE.
     if (this.#content.includes("none")) this.#unsettledMs = nowMs;
     return this.#content !== before;
   }

@@ -11,7 +11,7 @@ export interface Flaw {
   readonly message: string;
 }
 
-/** Returns the flaws that matter on every port. */
+/** Returns the problems that matter on every port. */
 export function findFlaws({ inUse, trusted, lists }: TlsFiles, nowMs: number): Flaw[] {
   const flaws: Flaw[] = [];
   for (const { own } of inUse) {
@@ -26,19 +26,19 @@ export function findFlaws({ inUse, trusted, lists }: TlsFiles, nowMs: number): F
   return [...flaws, ...findMissingLists(trusted, lists)];
 }
 
-/** With any list, all certificates of an authority that has signed none are refused. */
+/** Once any CRL is configured, all certificates from a CA without one are refused. */
 function findMissingLists(authorities: TlsFiles["trusted"], lists: TlsFiles["lists"]): Flaw[] {
   if (lists.length === 0) return [];
   return authorities
     .filter((authority) => !lists.some((list) => isListOf(list, authority)))
     .map((authority) => ({
       kind: "list-missing",
-      message: `the authority '${describeNames(authority)}' has no revocation list`,
+      message: `the CA '${describeNames(authority)}' has no revocation list`,
     }));
 }
 
 /**
- * Returns the flaws for which other servers with the same settings would refuse this one.
+ * Returns the problems for which other servers with the same settings would refuse this one.
  *
  * @param hosts - the hosts of this server; empty if they are not checked.
  * @param checksAccepted - whether they are also checked when this server dials.
@@ -70,7 +70,7 @@ export function findMemberFlaws(
   return flaws;
 }
 
-/** Returns the first time at which a certificate in use ends, or one that it depends on. */
+/** Returns the earliest expiry among the certificates in use and their issuers. */
 export function chainEndMs({ inUse, trusted }: TlsFiles): number {
   const endOf = ({ validToDate }: X509Certificate): number => validToDate.getTime();
   const endOfChain = (pair: KeyPair): number => {

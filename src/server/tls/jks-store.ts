@@ -3,7 +3,7 @@ import { X509Certificate, createPrivateKey } from "node:crypto";
 import { loadJks } from "./libraries.ts";
 import { NoStoreError, type StoreContent } from "./store-content.ts";
 
-/** @throws Error when the store is damaged, or `password` does not open it. */
+/** @throws Error when the store is corrupt, or `password` does not open it. */
 export function readJksStore(bytes: Buffer, password: string): StoreContent {
   const { decrypt, parseJks } = loadJks();
   const entries = parseJks(bytes, password);
@@ -23,6 +23,6 @@ function certificateOf(der: Buffer): X509Certificate {
   try {
     return new X509Certificate(der);
   } catch {
-    throw new NoStoreError("a JKS store that is damaged or cut off");
+    throw new NoStoreError("a corrupt or truncated JKS store");
   }
 }

@@ -30,7 +30,7 @@ export function readPemStore(bytes: Buffer, passphrase: string): StoreContent {
   }
   if (hasBinary(toUtf8(bytes))) throw new NoStoreError(`a text with ${BINARY_PART}`);
   if (sections.every(({ label }) => label === "PKCS7")) {
-    throw new NoStoreError("in PKCS #7: 'openssl pkcs7 -print_certs' makes PEM of it");
+    throw new NoStoreError("in PKCS #7: convert it with 'openssl pkcs7 -print_certs'");
   }
   const certificates = sections
     .filter(({ label }) => label.endsWith("CERTIFICATE"))
@@ -56,9 +56,9 @@ export function hasUnreadSections(bytes: Buffer, readCount: number): boolean {
 
 export const BINARY_PART = "a binary part, such as DER or zeros from a crash";
 
-/** Whether bytes are more than text. Each value in DER that has a name has the tag 6. */
+/** Detects binary content by NUL, or by the OID tag 6, which any DER with a name contains. */
 export function hasBinary(bytes: Buffer): boolean {
-  // Programs in C may write the zero that ends their text.
+  // C programs may write a terminating NUL.
   const text = bytes.subarray(0, -1);
   return text.includes(0) || text.includes(6);
 }

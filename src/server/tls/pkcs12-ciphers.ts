@@ -1,4 +1,4 @@
-/** What a password does in a PKCS12 store: it encrypts parts, and seals the whole (RFC 7292). */
+/** Password-based decryption and MAC verification for PKCS12 stores (RFC 7292). */
 import { createDecipheriv, createHmac, hash, pbkdf2Sync } from "node:crypto";
 import type { DerField } from "../../base/index.ts";
 import { bytesOf, itemsOf } from "./ber-values.ts";
@@ -48,7 +48,7 @@ export function decrypt(algorithm: DerField | undefined, sealed: Buffer, passwor
   return decipher(name, key, deriveOlder(source, Purpose.vector, 8), sealed);
 }
 
-/** @throws Error when `content` was changed, or sealed with another password. */
+/** @throws Error when `content` was changed, or the password is wrong. */
 export function checkSeal(seal: DerField, content: Buffer, password: string): void {
   const [info, salt, rounds] = itemsOf(seal);
   const [algorithm, expected] = itemsOf(info);
@@ -62,7 +62,7 @@ export function checkSeal(seal: DerField, content: Buffer, password: string): vo
       ? deriveOlder(source, Purpose.seal, size)
       : deriveNewer(derivation, password, size);
   if (!createHmac(digest, key).update(content).digest().equals(bytesOf(expected))) {
-    throw new Error("the password is wrong, or the store is damaged");
+    throw new Error("the password is wrong, or the store is corrupt");
   }
 }
 

@@ -30,7 +30,7 @@ interface Bag {
   readonly isTrusted: boolean;
 }
 
-/** @throws Error when the store is damaged, or `password` does not open it. */
+/** @throws Error when the store is corrupt, or `password` does not open it. */
 export function readPkcs12Store(bytes: Buffer, password: string): StoreContent {
   const [, whole, seal] = itemsOf(readBer(bytes));
   const content = bytesOf(itemsOf(whole)[1]);

@@ -34,7 +34,7 @@ function probe(credentials: Credentials<QuorumTlsSettings>, to: Endpoint): Promi
   const { handshakeTimeoutMs } = credentials.settings;
   const refusal = "it refuses this server's certificate; its log has the reason";
   const socket = dialTls(credentials, to);
-  let timer = setTimeout(resolve, handshakeTimeoutMs, `no answer in ${handshakeTimeoutMs} ms`);
+  let timer = setTimeout(resolve, handshakeTimeoutMs, `no response in ${handshakeTimeoutMs} ms`);
   socket.once("secureConnect", () => {
     clearTimeout(timer);
     timer = setTimeout(resolve, REFUSAL_MS_MAX, null);

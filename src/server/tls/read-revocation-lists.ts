@@ -49,7 +49,7 @@ const SIGNATURES: ReadonlyMap<string, string | null> = new Map([
 const BEGIN = "-----BEGIN ";
 const FIRST_LINE = "-----BEGIN X509 CRL-----";
 const LAST_LINE = "-----END X509 CRL-----";
-const NOT_WHOLE = "it must consist of whole sections 'X509 CRL', in one encoding";
+const NOT_WHOLE = "it must consist of complete 'X509 CRL' sections, in one encoding";
 
 /** @throws ConfigError when the file cannot be read, or holds anything but whole lists. */
 export function readRevocationLists({ location, ...place }: FileSetting): RevocationList[] {
@@ -67,7 +67,7 @@ export function readRevocationLists({ location, ...place }: FileSetting): Revoca
   }
 }
 
-/** Searches the bytes, because a copy as text and an expression take several times as long. */
+/** Searches the bytes, because a copy as text and a regex take several times as long. */
 function sectionsOf(pem: Buffer): Buffer[] {
   const sections: Buffer[] = [];
   for (let at = pem.indexOf(BEGIN); at >= 0 || sections.length === 0;) {
@@ -88,7 +88,7 @@ function parseList(der: Buffer): RevocationList {
   const [, issuer, entries] = fields.filter(({ tag }) => tag === SEQUENCE);
   if (!signed || !signature || !issuer) throw malformed("an issuer and a signature");
   const [startsAtMs = 0, endsAtMs = Infinity] = fields.flatMap((field) => timeOf(field) ?? []);
-  if (Number.isNaN(startsAtMs) || Number.isNaN(endsAtMs)) throw new Error("a date is damaged");
+  if (Number.isNaN(startsAtMs) || Number.isNaN(endsAtMs)) throw new Error("a date is invalid");
   const fingerprint = hash("sha256", der).toUpperCase();
   return {
     fingerprint: fingerprint.replaceAll(/..(?!$)/gu, "$&:"),
@@ -114,7 +114,7 @@ function schemeOf(algorithm: DerField | undefined): { digest: string | null; pad
   throw new Error(`the signature algorithm ${oidOf(id)} is not supported`);
 }
 
-/** Reads the issuing distribution point. A list of changes has another critical extension. */
+/** Reads the issuing distribution point. A delta CRL has another critical extension. */
 function scopeOf(der: Buffer): RevocationList["scope"] {
   const extensions = extensionsOf(der, "list");
   if (extensions.some(({ id, isCritical }) => isCritical && id !== SCOPE)) return null;
@@ -132,7 +132,7 @@ function scopeOf(der: Buffer): RevocationList["scope"] {
   };
 }
 
-/** Returns null for a field of another type, and NaN for a damaged time. */
+/** Returns null for a field of another type, and NaN for an invalid time. */
 function timeOf({ tag, body }: DerField): number | null {
   if (tag !== UTC_TIME && tag !== GENERALIZED_TIME) return null;
   const text = body.toString("latin1");

@@ -10,13 +10,13 @@ import { KeyUsage, extensionsOf, keyUsageOf, signedFields } from "./signed-field
 export interface RevocationList {
   /** SHA-256, in the form that Node gives to fingerprints of certificates. */
   readonly fingerprint: string;
-  /** The encoded name of the authority. */
+  /** The encoded name of the CA. */
   readonly issuer: string;
   readonly startsAtMs: number;
-  /** Infinity for a list that announces no successor. */
+  /** Infinity for a CRL without nextUpdate. */
   readonly endsAtMs: number;
   readonly serials: SerialIndex;
-  /** The certificates for which the list is complete; null for none, as in a list of changes. */
+  /** The certificates for which the list is complete; null for none, as in a delta CRL. */
   readonly scope: {
     /** The encoded names of distribution points, of which a certificate must have one, if any. */
     readonly points: readonly string[];
@@ -34,10 +34,10 @@ export interface RevocationList {
 export const REVOKED = "a certificate is revoked";
 const DISTRIBUTION_POINTS = "2.5.29.31";
 
-/** For each list, whether an authority has signed it, by the authority's fingerprint. */
+/** Caches for each CRL whether a CA has signed it, by CA fingerprint. */
 const signers = new WeakMap<RevocationList, Map<string, boolean>>();
 
-/** Whether the authority has signed the list. The work is done once for each pair. */
+/** Whether the CA has signed the CRL. The result is cached. */
 export function isListOf(list: RevocationList, authority: X509Certificate): boolean {
   if (list.issuer !== identify(authority)?.subject) return false;
   const known = signers.get(list) ?? new Map<string, boolean>();
@@ -86,7 +86,7 @@ function isSignedBy({ signed, signature }: RevocationList, authority: X509Certif
   }
 }
 
-/** Returns null for damage in a field that OpenSSL takes without reading it. */
+/** Returns null if a field that OpenSSL does not parse is corrupt. */
 function identify({ raw }: X509Certificate) {
   try {
     const [serial, , issuer, , subject] = signedFields(raw).map(({ encoded }) => encoded);

@@ -1,6 +1,6 @@
 /**
  * Puts TLS in front of an HTTP server. Node's HTTPS server can neither share a port with plain HTTP
- * nor trust an intermediate authority alone.
+ * nor trust an intermediate CA alone.
  */
 import type { X509Certificate } from "node:crypto";
 import type { Server } from "node:http";

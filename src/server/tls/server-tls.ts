@@ -16,7 +16,7 @@ import { Credentials, findNewFlaw, type TlsUse } from "./credentials.ts";
 import { findMemberFlaws } from "./flaws.ts";
 import { filesError } from "./tls-files.ts";
 
-/** Milliseconds between two looks at the files. Each handshake has a look, too. */
+/** The polling interval for the files. Each handshake also polls them. */
 const LOOK_MS = 2000;
 
 export class ServerTls {
@@ -71,7 +71,7 @@ export class ServerTls {
    * Starts to follow the files and the members.
    *
    * @param members - returns the members in force, and those that are proposed.
-   * @param looked - called after each look at the files, and after a change of settings.
+   * @param looked - called after each poll of the files, and after a change of settings.
    */
   start(members: () => readonly ServerSpec[], looked: () => void): void {
     this.#members = members;
@@ -91,7 +91,7 @@ export class ServerTls {
   /**
    * Applies the settings of TLS between servers. The admin server follows, as it uses their stores.
    *
-   * @throws ConfigError when the files cannot be used or have a new flaw; then nothing changes.
+   * @throws ConfigError when the files cannot be used or have a new problem; then nothing changes.
    */
   apply(next: ServerConfig): void {
     const before = this.all;
@@ -159,5 +159,5 @@ export class ServerTls {
 function refuseNewFlaw(next: Credentials | null, before: Credentials | null): void {
   if (next === null) return;
   const flaw = findNewFlaw(next.flaws, before?.flaws ?? []);
-  if (flaw !== undefined) throw filesError(next.settings, `files that fit (${flaw.message})`);
+  if (flaw !== undefined) throw filesError(next.settings, `valid TLS files (${flaw.message})`);
 }

@@ -51,7 +51,7 @@ export function extensionsOf(der: Buffer, kind: keyof typeof EXTENSIONS_TAG) {
   });
 }
 
-/** Returns the bits of `KeyUsage`: all if the certificate has no limits, none if it is damaged. */
+/** Returns the bits of `KeyUsage`: all if the certificate has no limits, none if it is corrupt. */
 export function keyUsageOf({ raw }: X509Certificate): number {
   try {
     const value = extensionsOf(raw, "certificate").find(({ id }) => id === KEY_USAGE)?.value;
@@ -61,7 +61,7 @@ export function keyUsageOf({ raw }: X509Certificate): number {
   }
 }
 
-/** Returns an identifier with dots. Each number has seven bits in a byte; the first is two. */
+/** Decodes an OID to dotted form. Arcs are base 128, and the first number encodes two. */
 export function oidOf(field: DerField | undefined): string {
   if (field === undefined || field.body.length > OID_BYTES_MAX) throw malformed("an identifier");
   const numbers: bigint[] = [];

@@ -13,7 +13,7 @@ import { hasBinary, readPemStore } from "./pem-store.ts";
 import { readPkcs12Store } from "./pkcs12-store.ts";
 import { NoStoreError, type StoreContent } from "./store-content.ts";
 
-/** The content of a file, with the means to open it and to complain about it. */
+/** A store's content, its password, and a factory for errors about it. */
 export interface StoreSource {
   readonly bytes: Buffer;
   readonly password: string;
@@ -64,7 +64,7 @@ export function trustedIn(source: StoreSource): readonly X509Certificate[] {
     return content;
   });
   if (trusted.length > 0) return trusted;
-  const hint = "the chain of a key is not trusted: add the authority with 'keytool -importcert'";
+  const hint = "the chain of a key is not trusted: add the CA with 'keytool -importcert'";
   throw source.fail(`a trust store with a certificate${keys.length > 0 ? ` (${hint})` : ""}`);
 }
 
@@ -101,10 +101,10 @@ function readStore<Result>(source: StoreSource, take: (content: StoreContent) =>
   }
 }
 
-/** OpenSSL reads a certificate with damaged dates, and then fails every handshake with it. */
+/** OpenSSL reads a certificate with invalid dates, and then fails every handshake with it. */
 function checkDates({ validFromDate, validToDate, serialNumber }: X509Certificate): void {
   if (Number.isNaN(validFromDate.getTime()) || Number.isNaN(validToDate.getTime())) {
-    throw new NoStoreError(`one whose certificate ${serialNumber} has a damaged date`);
+    throw new NoStoreError(`one whose certificate ${serialNumber} has an invalid date`);
   }
 }
 

@@ -122,7 +122,7 @@ export class Traffic {
     const bytes = HEADER_BYTES + body.remaining + reply.bytes;
     const path = pathOfRequest(type, body);
     const counted = this.#count(this.#readsOf(reply.bytes), source, { kind: "reads", path, bytes });
-    // That is an answer to the question.
+    // NoNode is a normal result of `exists`, not an error.
     if (type !== OpCode.exists || reply.err !== ErrorCode.noNode) this.ended(counted, reply.err);
   }
 

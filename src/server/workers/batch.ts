@@ -15,13 +15,13 @@ export const Signal = {
   end: 2,
   /** To a worker: close the socket. From a worker: it is closed. */
   close: 3,
-  /** To a worker: report a silence of so many milliseconds. From a worker: the report. */
+  /** To a worker: set an idle timeout, in ms. From a worker: it has expired. */
   timeout: 4,
 } as const;
 
 export type Signal = (typeof Signal)[keyof typeof Signal];
 
-/** A connection's bytes without credit, in one direction, above which their source waits. */
+/** The flow control window, per connection and direction. Above it, the sender waits. */
 export const WINDOW_BYTES = 128 * 1024;
 /** The smallest credit. It is below the window, so a source that waits is always owed one. */
 export const CREDIT_BYTES = WINDOW_BYTES / 4;

@@ -14,7 +14,7 @@ export function checkWorkers({ file, clientWorkers }: ServerConfig): void {
   });
 }
 
-/** A Node.js that can has an error of its own for a socket that is not connected. */
+/** Versions with support throw a specific error code for an unconnected socket. */
 function canTransferSockets(): boolean {
   const socket = new Socket();
   try {

@@ -57,7 +57,7 @@ export class ClientWorker {
       .on("messageerror", (error) => this.#fail(error))
       .on("error", (error: Error) => this.#fail(error))
       .on("exit", (code) => {
-        const error = this.#failure ?? new Error(`The thread ended with code ${code}`);
+        const error = this.#failure ?? new Error(`The thread exited with code ${code}`);
         // Node has closed the thread's sockets.
         for (const socket of this.#sockets.values()) socket.receiveSignal(Signal.close, 0);
         for (const resolve of this.#waiters.splice(0)) resolve();
@@ -99,7 +99,7 @@ export class ClientWorker {
       const message: ToWorker = { type: "adopt", id, socket, kind };
       this.#thread.postMessage(message, asTransferList(socket));
     } catch (error) {
-      this.#options.complaints.warn("A client cannot be passed to a worker", { error });
+      this.#options.complaints.warn("Failed to pass a client connection to a worker", { error });
       socket.destroy();
       remote.receiveSignal(Signal.close, 0);
     }

@@ -1,7 +1,7 @@
 /** Keeps the configured number of workers running, and chooses one for each new client. */
 import { ClientWorker, type ClientWorkerOptions } from "./client-worker.ts";
 
-/** The pause before a worker is replaced, so that a lasting fault does not use up a core. */
+/** The pause before a worker is replaced, so that a permanent fault does not use up a core. */
 const REPLACE_MS = 1000;
 /** Each waiting client holds a file descriptor that no limit counts. */
 const WAITING_MAX = 16;
@@ -66,7 +66,7 @@ export class WorkerPool {
 
   #replace(error: unknown): void {
     if (this.#isStopped) return;
-    this.#options.complaints.warn("A worker for clients has failed: starting another", { error });
+    this.#options.complaints.warn("Client worker thread failed: restarting it", { error });
     setTimeout(() => {
       this.#replacing = this.#replacing
         .then(() => this.start())

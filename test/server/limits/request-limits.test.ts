@@ -119,7 +119,7 @@ describe("RequestLimits with large requests", () => {
     connection.begin(60);
     expect(() => {
       limits.checkLength(50);
-    }).toThrow(/large request of 50 bytes: 60 are under way, largeRequestMaxBytes allows 100/u);
+    }).toThrow(/large request of 50 bytes: 60 are in flight, largeRequestMaxBytes allows 100/u);
     expect(limits.largeRefusedCount).toBe(1);
     connection.finish(60);
     expect(() => {

@@ -45,7 +45,7 @@ test("listen errors name host and port, for a foreign address and an unresolvabl
   await port.hold({ host: "192.0.2.1", port: 2888 });
   expect(port.problem?.message).toBe(
     "Cannot listen for learner connections at 192.0.2.1:2888: " +
-      "no interface of this machine has the address",
+      "no local network interface has this address",
   );
   const cause = Object.assign(new Error("getaddrinfo"), { code: "ENOTFOUND" });
   expect(new ListenError("election", { host: "zk1.test", port: 3888 }, cause).message).toBe(

@@ -13,5 +13,5 @@ test("an unreadable transaction anywhere in a run is refused with its zxid and t
   };
   expect(receive).not.toThrow();
   payloads[1]?.writeInt32BE(77, 28);
-  expect(receive).toThrow(/Cannot take transaction 0x2: .*unknown type 77/u);
+  expect(receive).toThrow(/Cannot decode transaction 0x2: .*unknown type 77/u);
 });

@@ -1,6 +1,6 @@
 /**
- * The keys in force for verifying tokens. They are loaded at intervals, and early when a token
- * names an unknown key. If a load fails, the last keys stay without limit: an issuer that is away
+ * The current JWT verification keys. They are reloaded periodically, and early when a token names
+ * an unknown key. If a load fails, the last keys stay valid indefinitely: an unreachable issuer
  * must not lock out the clients of a coordination service.
  */
 import { createLocalJWKSet, type JWK } from "jose";
@@ -107,12 +107,12 @@ export class IssuerKeys {
     this.#set = createLocalJWKSet({ keys });
     this.#stamp = stamp;
     this.#problem = null;
-    this.#options.logger.info("Keys for tokens are in force", { ids: keys.map(({ kid }) => kid) });
+    this.#options.logger.info("Loaded JWT signing keys", { ids: keys.map(({ kid }) => kid) });
   }
 
   #fail(reason: string): void {
     if (reason === this.#problem) return;
     this.#problem = reason;
-    this.#options.logger.warn("Keys for tokens cannot be loaded: the ones before stay", { reason });
+    this.#options.logger.warn("Cannot load JWT signing keys; keeping the previous ones", { reason });
   }
 }

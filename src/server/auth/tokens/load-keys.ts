@@ -48,7 +48,7 @@ async function fetchKeys(source: KeysUrl, stopped: AbortSignal | undefined): Pro
   } catch (cause) {
     // The error for a host with several addresses has only a code.
     const failure = cause instanceof Error && cause.message !== "" ? cause.message : errnoOf(cause);
-    const reason = signal.aborted ? `no answer within ${FETCH_TIMEOUT_MS} ms` : String(failure);
+    const reason = signal.aborted ? `timed out after ${FETCH_TIMEOUT_MS} ms` : String(failure);
     throw new Error(`Cannot get keys from ${source.url}: ${reason}`, { cause });
   } finally {
     clearTimeout(timer);
@@ -65,7 +65,7 @@ async function download(url: string, options: RequestOptions): Promise<string> {
     response.destroy();
     throw new Error(`expected status 200, found ${String(response.statusCode)}`);
   }
-  return (await readStream(response, ANSWER_BYTES_MAX, "the answer")).toString();
+  return (await readStream(response, ANSWER_BYTES_MAX, "the response")).toString();
 }
 
 function requestOptionsOf({ caFile, bearerTokenFile }: KeysUrl): RequestOptions {
@@ -101,7 +101,7 @@ function readSetting<T>(
   try {
     text = readForeignText(location);
   } catch (cause) {
-    const expected = `a file that can be read (${whyUnread(cause)})`;
+    const expected = `a readable file (${whyUnread(cause)})`;
     throw new ConfigError({ ...place, expected, found: location }, { cause });
   }
   const parsed = parse(text);

@@ -1,4 +1,4 @@
-/** The logins with tokens at one server: it joins keys and verifier, and logs what fails. */
+/** JWT authentication: combines the issuer's keys with the verifier, and logs failures. */
 import type { Clock, Logger } from "../../../base/index.ts";
 import type { TokenSettings } from "../../../config/index.ts";
 import { RateLimitedLog } from "../../limits/index.ts";
@@ -6,7 +6,7 @@ import { IssuerKeys } from "./issuer-keys.ts";
 import { checkKeyFiles, loadKeys } from "./load-keys.ts";
 import { TokenVerifier, type TokenVerdict } from "./token-verifier.ts";
 
-/** The time between two regular loads of the keys. A withdrawn key counts for this long. */
+/** Key reload intervals. A revoked key is still accepted for this long. */
 const INTERVALS_MS = { text: 3_600_000, file: 2000, url: 60_000 };
 
 export class TokenLogins {

@@ -14,14 +14,14 @@ const OBJECT_BYTES = 200;
 const UNLISTED: ChangesRefusal = {
   code: "tooOld",
   reason:
-    "the log does not name the nodes of an ended session, as with closeSessionTxn.enabled=false",
+    "the log omits a closed session's ephemeral znodes, as with closeSessionTxn.enabled=false",
 };
 
 const key = new PathKey();
 
 export function notInHistory(zxid: bigint): ChangesRefusal {
   const reason = `this ensemble has no transaction ${formatHex(zxid)}`;
-  return { code: "otherHistory", reason: `${reason}: it was restored, or is another one` };
+  return { code: "otherHistory", reason: `${reason}: it was restored or replaced` };
 }
 
 export class Audience {
@@ -68,7 +68,7 @@ export class Audience {
     return txn === undefined ? view.payloadBytes : txn.bytes + txn.holders * SLOT_BYTES;
   }
 
-  /** A reader between two epochs has a transaction that was cut off, or one of other servers. */
+  /** A zxid in the gap between two epochs was truncated, or comes from another ensemble. */
   #checkGap(next: bigint): void {
     for (const reader of this.readers) {
       const zxid = reader.queuedZxid;

@@ -36,7 +36,7 @@ interface Recent {
 }
 
 export class CatchUp {
-  /** For its waiting readers, which it has fed nothing. */
+  /** The source position of waiting readers, which have received nothing yet. */
   readonly position = -1n;
   readonly #replica: Replica;
   readonly #arrive: (reader: ChangeReader) => void;
@@ -48,7 +48,7 @@ export class CatchUp {
   /** Kept while anybody is behind. A scan alone might never reach a log that grows fast. */
   #recent: Recent | undefined;
 
-  /** @param arrive takes a reader that has all that the tree has. */
+  /** @param arrive called with each reader that has caught up with the tree. */
   constructor(replica: Replica, arrive: (reader: ChangeReader) => void) {
     this.#replica = replica;
     this.#arrive = arrive;
@@ -146,7 +146,7 @@ export class CatchUp {
       if (audience.readers.size === 0) this.#close(scan);
       return;
     }
-    // The log also has what is only proposed.
+    // The log also contains uncommitted proposals.
     const last = this.#replica.tree.lastProcessedZxid;
     const due = found.filter(({ zxid }) => zxid > audience.position && zxid <= last);
     if (!this.#offer(audience, (at) => due[at]?.payload)) return;

@@ -4,9 +4,9 @@ import type { Watcher } from "../../../tree/index.ts";
 import { EventType, wakePathOf } from "../../../wire/index.ts";
 import type { ChangedTxn, ChangesRefusal, Id } from "../../../wire/index.ts";
 
-/** A reader with so much gets no more until it has taken some. The rest is in the log. */
+/** Queue limit per reader. Further changes are read from the log once it has drained. */
 const READER_BYTES_MAX = 1024 * 1024;
-/** What a place in a queue costs. */
+/** Memory overhead of a queue entry. */
 export const SLOT_BYTES = 16;
 
 /** The connection of a reader. */
@@ -23,7 +23,7 @@ export interface SharedTxn extends ChangedTxn {
 /** The queues of all readers. */
 export interface Queues {
   bytes: number;
-  /** The readers that hold transactions, by how long they have taken none. */
+  /** Readers with queued transactions, least recently pulled first. */
   readonly holders: Set<ChangeReader>;
 }
 
@@ -37,7 +37,7 @@ export class ChangeReader {
   queuedZxid: bigint;
   /** Who feeds it, or will soon. */
   source: { readonly position: bigint; delete(reader: ChangeReader): unknown } | undefined;
-  /** Why it gets nothing after its queue. */
+  /** The error to return once its queue is drained. */
   refusal: ChangesRefusal | undefined;
   /** Whether it waits for an event. */
   isAsleep = false;

@@ -17,9 +17,9 @@ const QUEUES_BYTES_MAX = 32 * 1024 * 1024;
 /** A batch ends with the transaction that exceeds this. */
 const BATCH_BYTES = 256 * 1024;
 const PATH_LENGTH_MAX = 4096;
-/** A reader that waits asks again three times as often. */
+/** Idle timeout. A waiting reader pulls three times within it. */
 const IDLE_MS_MAX = 60_000;
-/** How often idle readers learn a newer zxid. Many readers stretch it, to 1 ms for each. */
+/** How often idle readers are sent a newer zxid; at least 1 ms per reader. */
 const SWEEP_MS = 1000;
 /** While the queues are full, a reader has this long to pull the backlog that it waited for. */
 const GRACE_MS = 5000;
@@ -96,7 +96,7 @@ export class ChangeReaders {
     const max = this.#config.live.changeReadersMax;
     if (!isServing) return { code: "throttledOp", reason: "the server has no quorum" };
     if (max === 0 || (isNew && this.#all.size >= max)) {
-      const reason = `the server takes ${max} readers of changes (ensemble.maxChangeReaders)`;
+      const reason = `the server allows at most ${max} change readers (ensemble.maxChangeReaders)`;
       return { code: max === 0 ? "unimplemented" : "quotaExceeded", reason };
     }
     if (!isValidPath(path) || isZooKeeperPath(path) || path.length > PATH_LENGTH_MAX) {
@@ -105,11 +105,11 @@ export class ChangeReaders {
     }
     const node = tree.getNode(path);
     if (node !== undefined && !access.mayRead(tree.aclOf(node))) {
-      return { code: "noAuth", reason: "this client may not read it" };
+      return { code: "noAuth", reason: "this client lacks READ permission" };
     }
     if (history !== null && history !== (peer.historyId ?? history)) {
       const reason = `the ensemble has the history ${peer.historyId ?? ""}, not ${history}`;
-      return { code: "otherHistory", reason: `${reason}: it was restored, or is another one` };
+      return { code: "otherHistory", reason: `${reason}: it was restored or replaced` };
     }
     // A zxid with counter 0 stands for the start of its epoch.
     const isStart = zxidCounter(after) === 0 && zxidEpoch(after) <= peer.currentEpoch;
@@ -176,7 +176,7 @@ export class ChangeReaders {
     this.#live.position = this.#replica.tree.lastProcessedZxid;
     this.#live.add(reader);
     if (reader.peek() === undefined) reader.keepUntilMs = 0;
-    // It learns how far it has come.
+    // Wake it so that it fetches its new position.
     reader.wake();
   }
 
@@ -194,7 +194,7 @@ export class ChangeReaders {
     }
   }
 
-  /** Its next pull makes another one. */
+  /** Drops a reader's state. Its next pull recreates it. */
   #forget(reader: ChangeReader): void {
     const others = this.#byClient.get(reader.client);
     others?.delete(reader.id);
@@ -209,6 +209,6 @@ export class ChangeReaders {
 type Wanted = ChangesRequest & { readonly path: string };
 
 function forgottenAcls(zxid: bigint): ChangesRefusal {
-  const reason = `this server has forgotten who could read the changes after ${formatHex(zxid)}`;
+  const reason = `this server no longer has the ACLs for the changes after ${formatHex(zxid)}`;
   return { code: "tooOld", reason };
 }
