@@ -132,6 +132,6 @@ await describeWithPeers("Settings that change what is replicated", [install], ()
     await client.close();
     await expect
       .poll(() => group.logText(OURS, "ensemble"))
-      .toMatch(/TTL node made.*"member":"0x1"/u);
+      .toMatch(/TTL node created.*"member":"0x1"/u);
   });
 });

@@ -140,7 +140,7 @@ await describeWithPeers("SASL between servers", [requireKdc, installApacheZooKee
 
   test.each([
     ["wrong password", "DIGEST-MD5", () => digestJaas("guess"), 3],
-    ["it does not log in", "DIGEST-MD5", digestJaas, 0],
+    ["it did not authenticate", "DIGEST-MD5", digestJaas, 0],
     ["expected the host of server.2", "Kerberos", () => JAAS.Kerberos(1), 3],
   ] as const)("a server gets no vote: %s", async (reason, mechanism, jaas, step) => {
     const { group, launch } = await layOut();

@@ -63,7 +63,7 @@ enforce.auth.schemes=sasl`);
     writer.writeInt(0);
     for (const text of ["bob:hush3", "hush4"]) writer.writeString(text);
   });
-  await refused("client reason=addauth names a scheme");
+  await refused("client reason=addauth names an unsupported scheme");
   const { client: nameless, session } = await RawClient.open(port);
   await nameless.call(1, OpCode.getData, body.read("/"));
   await refused("client reason=request without required authentication");
@@ -115,7 +115,7 @@ test("The audit log has admitted and refused members", async () => {
   await log.has(record("quorum scheme=tls reason=UNABLE_TO_"));
   await log.has(record(`quorum scheme=tls certificate=${fingerprintOf(nobody)} .*=failure`));
   await Promise.all([start(2), start(3)]);
-  await log.has(record("election server=3 reason=.*membership does not know result=failure"));
+  await log.has(record("election server=3 reason=.*non-member server result=failure"));
   await log.has(record("election scheme=sasl reason=unknown user or wrong password"));
   expect(log.text()).not.toMatch(/server=[34].*success/u);
 
@@ -123,6 +123,6 @@ test("The audit log has admitted and refused members", async () => {
   leader.set(new MountedSecret({ own: renewed, trusted: [authority] }).lines());
   await log.has(`certificateChange port=quorum certificate=${fingerprintOf(renewed)}`);
   const unfit = new MountedSecret({ own: foreign, trusted: [authority] });
-  expect(() => leader.set(unfit.lines())).toThrow("files that fit");
+  expect(() => leader.set(unfit.lines())).toThrow("valid TLS files");
   await log.has("certificateChange port=quorum reason=.* result=failure");
 });

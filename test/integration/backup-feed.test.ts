@@ -171,7 +171,7 @@ describe("a standalone server with workers", () => {
     }
     socket.write(writer.take());
     const answer = Buffer.concat(await socket.toArray());
-    expect(answer.toString("latin1")).toContain("a feed takes no packet of type 1");
+    expect(answer.toString("latin1")).toContain("unexpected packet of type 1");
   });
 
   test("writes feeds and refusals to the audit log", async () => {
@@ -241,7 +241,7 @@ test("a quorum port that does not answer costs one short wait", async () => {
   await caughtUp(await open(server.connectString()), null);
   const log = server.logText(await server.whenLed());
   expect(log).toMatch(/Synchronising learner.*"learner":"0x\w{5}/u);
-  expect(log).not.toMatch(/Refusing a|Dropping|membership does not know/u);
+  expect(log).not.toMatch(/Refusing a|Dropping|non-member server/u);
 });
 
 describe("three servers without joiners", () => {
@@ -268,7 +268,7 @@ describe("three servers without joiners", () => {
     for (const each of seen) expect(each.zxids).toEqual(seen[0]!.zxids);
     await client.close();
     for (const id of ensemble.ids)
-      expect(ensemble.logText(id)).not.toMatch(/Refusing (a|to)|Dropping/u);
+      expect(ensemble.logText(id)).not.toMatch(/Refusing a|Archiver feed refused|Dropping/u);
 
     const gone = await ensemble.whenLed();
     await ensemble.kill([gone]);

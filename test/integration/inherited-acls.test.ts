@@ -52,7 +52,7 @@ test("open nodes below the paths get their parent's ACL, and the report names ol
 
   const open = () => reported(server.adminPort!, "open_inheriting_nodes");
   expect(await open()).toBe(
-    "ensemble.acl.inherit covers 3 open nodes: /kafka, /shop/old, /shop/old/a",
+    "ensemble.acl.inherit covers 3 open znodes: /kafka, /shop/old, /shop/old/a",
   );
   const { findings } = await checkSafety(loadServerConfig(file), systemTimers);
   expect(messageOf(findings, "open_inheriting_nodes")).toMatch(/covers 3 open nodes/u);

@@ -25,8 +25,7 @@ test("A server that starts with a lower limit than its nodes had names the large
   await ensemble.stop();
   await ensemble.startServer(1, { env: taking(frameBytesMax) });
   await ensemble.whenServing();
-  const warnings = () =>
-    ensemble.log(1).filter(({ message }) => /^Nodes are larger/u.test(message));
+  const warnings = () => ensemble.log(1).filter(({ message }) => /^Znodes exceed/u.test(message));
   await expect.poll(warnings).toMatchObject([{ count: 2, largest: "/b" }]);
 });
 
@@ -79,7 +78,7 @@ describe("A server", () => {
     expect(accepted).toBe(Math.floor((2 * frameBytesMax - 64) / 1000));
     expect(replies.at(-1)?.err).toBe(ErrorCode.quotaExceeded);
     const log = ensemble.log(await ensemble.whenLed());
-    expect(log.filter(({ message }) => /^Ephemeral node refused/u.test(message))).toHaveLength(1);
+    expect(log.filter(({ message }) => /^Ephemeral znode refused/u.test(message))).toHaveLength(1);
     expect((await client.call(count + 1, OpCode.closeSession)).err).toBe(ErrorCode.ok);
     await ensemble.kill(ensemble.ids);
     for (const id of ensemble.ids) await ensemble.startServer(id, { env: taking(frameBytesMax) });
@@ -106,8 +105,8 @@ describe("A server", () => {
     expect(await ensemble.whenLed()).toBe(leader);
     const lines = ensemble
       .log(leader)
-      .filter(({ message }) => /not all members take/u.test(message));
+      .filter(({ message }) => /request exceeds a member's/u.test(message));
     expect(lines[0]).toMatchObject({ limit: 5000 });
-    expect(ensemble.log(narrow).filter(({ message }) => /bad bytes/u.test(message))).toEqual([]);
+    expect(ensemble.log(narrow).filter(({ message }) => /invalid data/u.test(message))).toEqual([]);
   });
 });

@@ -209,7 +209,7 @@ describe("A running ensemble", LONG, () => {
       ready: false,
       members: [
         { id: 2, problem: null },
-        { id: 3, problem: expect.stringContaining("accepts no TLS") },
+        { id: 3, problem: expect.stringContaining("does not accept TLS") },
       ],
     });
     expect(

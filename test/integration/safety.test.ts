@@ -56,7 +56,7 @@ test("the findings about a new tree end when its nodes are closed", async () => 
   const { ask, report, address } = await start();
   await using client = await connect(address);
   const metrics = async (): Promise<unknown> => (await ask("monitor")).json();
-  expect(await report()).toMatch(/^safety: open_root.*change 3 nodes.*read 3 nodes/su);
+  expect(await report()).toMatch(/^safety: open_root.*change 3 znodes.*read 3 znodes/su);
   expect(await metrics()).toMatchObject({ open_root_ensemble_safety_finding: 1 });
   for (const path of ["/", "/zookeeper", "/zookeeper/quota"]) await client.setAcl(path, [mine]);
   expect(await report()).toMatch(/^safety: plain_files: .*\nsafety: unsynced_log: .*$/u);

@@ -149,7 +149,7 @@ const requestsTooLarge: Alert = {
   diagnosis: [
     {
       text: "Read which client and which path it was.",
-      ...searchLog("jute.maxbuffer|sent what cannot be read|largeRequestMaxBytes"),
+      ...searchLog("jute.maxbuffer|invalid request|sent what cannot be read|largeRequestMaxBytes"),
     },
     { text: "Find other nodes with many children.", ...largeParents },
   ],

@@ -14,8 +14,7 @@ const messages: Readonly<Record<Exclude<PeerOddity, "archiver">, string>> = {
   joiner: "Accepting a non-member server because joiners are allowed",
   stranger:
     "Refusing a non-member server: to allow joiners, set reconfigEnabled or ensemble.joiners",
-  duplicate:
-    "Refusing a server with a duplicate id: each server needs a unique myid",
+  duplicate: "Refusing a server with a duplicate id: each server needs a unique myid",
   foreign: "Refusing a server whose disk belongs to another ensemble",
   fenced: "Refusing a server that was replaced while it was unreachable",
   "absurd-epoch":

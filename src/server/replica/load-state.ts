@@ -72,9 +72,9 @@ export async function loadStateOrQuarantine(
       "corrupt-log",
       storage.isDamaged
         ? "The corrupt data was moved to 'quarantine-<n>', and there is no other server to " +
-        "resync from: repair it there, move it back, and remove the file 'quarantined'"
+            "resync from: repair it there, move it back, and remove the file 'quarantined'"
         : "The data was set aside, and there is no other server to resync from: list the other " +
-        "servers, or restore the directory 'version-2/given-up-<n>' with 'ensemble restore'",
+            "servers, or restore the directory 'version-2/given-up-<n>' with 'ensemble restore'",
     );
   } catch (error) {
     if (!isDamage(error)) throw error;
@@ -110,9 +110,7 @@ function withInstructions(error: StorageError, ...more: string[]): StorageError 
       `   with --yes it writes them to '${file}.repaired', which can replace the log.`,
     );
   } else {
-    lines.push(
-      "3. Restore the directory from a backup, or remove the file if it is not needed.",
-    );
+    lines.push("3. Restore the directory from a backup, or remove the file if it is not needed.");
   }
   return new StorageError(code, [...lines, ...more].join("\n"), {
     file,

@@ -68,8 +68,8 @@ export async function beginAlone(volume: VolumeRecord, start: Start): Promise<Vo
   if (!(await hadOtherVoters(volume, start))) return { ...volume, branch: alone };
   start.logger.warn(
     "This server runs alone, but its data comes from an ensemble whose other voters may have " +
-    "later writes. If this is a mistake, stop it and add their server.N lines: it rejoins " +
-    "automatically unless a client has written here",
+      "later writes. If this is a mistake, stop it and add their server.N lines: it rejoins " +
+      "automatically unless a client has written here",
     { fromZxid: formatHex(lastZxid) },
   );
   const key = randomUUID();
@@ -121,7 +121,7 @@ async function hadOtherVoters({ branch }: VolumeRecord, start: Start): Promise<b
 /** Whether the log has all transactions after `from` up to `to`, and no write of a client. */
 async function hasNoWrites(storage: Storage, from: bigint, to: bigint): Promise<boolean> {
   if (to <= from) return to === from;
-  // A purge keeps the logs after each snapshot that it keeps, and truncating needs one up to `from`.
+  // A purge keeps the logs after each retained snapshot, and truncating needs one up to `from`.
   const log = await storage.openHistory(from, true);
   if (log === null) return false;
   try {

@@ -40,8 +40,7 @@ export class TtlNodeWarnings {
     for (const { sid, knowsHandOver } of leader.learners()) {
       if (knowsHandOver || this.#told.has(sid)) continue;
       this.#told.add(sid);
-      const message =
-        "TTL node created: a ZooKeeper member needs extendedTypesEnabled to keep it";
+      const message = "TTL node created: a ZooKeeper member needs extendedTypesEnabled to keep it";
       this.#logger.warn(message, { member: sid });
     }
   }

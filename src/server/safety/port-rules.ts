@@ -55,9 +55,7 @@ export const PORT_RULES: readonly SafetyRule[] = [
   {
     code: "anonymous_servers",
     find: (facts) =>
-      hasOpenQuorumPorts(facts) &&
-      !checksServers(facts) &&
-      "Non-members can connect as servers",
+      hasOpenQuorumPorts(facts) && !checksServers(facts) && "Non-members can connect as servers",
     advice: "Require sslQuorum with hostname verification, or set quorum.auth.serverRequireSasl",
   },
   {

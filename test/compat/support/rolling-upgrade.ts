@@ -135,6 +135,8 @@ export async function rollFromAndBack(commit: string): Promise<void> {
   }
   await expectSameTrees(group, group.ids);
   const messages = group.ids.flatMap((id) => group.log(id).map(({ message }) => message));
-  expect(messages.filter((message) => /digest|bad (?:bytes|packet)/iu.test(message))).toEqual([]);
+  expect(
+    messages.filter((message) => /digest|invalid data|bad (?:bytes|packet)/iu.test(message)),
+  ).toEqual([]);
   await killAndCompareDisks(group);
 }

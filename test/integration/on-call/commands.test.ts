@@ -27,7 +27,7 @@ test("no tool warns of the page's settings, or of the archiver", async () => {
   expect(await zk1.must("ensemble doctor zoo.cfg --skip data-in-tmp,disk-slow")).toMatch(
     /^0 errors, 0 warnings/mu,
   );
-  expect(zk1.read("server.log")).not.toMatch(/Refusing a server|does not know/u);
+  expect(zk1.read("server.log")).not.toMatch(/Refusing a server|non-member server/u);
 });
 
 test.each([["localhost:2181"], ["zk1:2181"], [SERVERS]])(

@@ -83,7 +83,7 @@ const incidents: Record<string, Incident> = {
     stage: (site) => site.filter("ip daddr 10.77.3.2 tcp dport 2888 drop"),
     says: [
       new RegExp(
-        String.raw`^zk3:2181: Server 1, 2 cannot connect to zk3:2888 \(quorum port\): ${REPEATS}no answer`,
+        String.raw`^zk3:2181: Server 1, 2 cannot connect to zk3:2888 \(quorum port\): ${REPEATS}no response`,
         "mu",
       ),
       /^Next: open the quorum and election ports of server 3/mu,

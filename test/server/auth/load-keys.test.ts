@@ -62,7 +62,7 @@ test("a silent issuer is given up after ten seconds", async () => {
   const { auth } = await startIssuer(() => void vi.advanceTimersByTime(10_000));
   vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
   onTestFinished(() => void vi.useRealTimers());
-  expect(await checkTokenKeys(auth)).toEqual([expect.stringContaining("no answer within 10000")]);
+  expect(await checkTokenKeys(auth)).toEqual([expect.stringContaining("timed out after 10000")]);
 });
 
 test("a missing file of keys is an error with its line", async () => {

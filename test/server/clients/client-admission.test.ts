@@ -6,7 +6,7 @@ import { ServerMetrics } from "../../../src/server/metrics/index.ts";
 import { ConnectionStatistics } from "../../../src/server/metrics/statistics.ts";
 
 test.each([
-  ["this server does not serve", { isServing: false, isReadOnly: false }],
+  ["this server is not serving", { isServing: false, isReadOnly: false }],
   ["does not accept read-only", { isServing: false, isReadOnly: true }],
   ["restart that client", { isServing: true, isReadOnly: false }],
 ])("a refusal says '%s', with both zxids", (text, state) => {

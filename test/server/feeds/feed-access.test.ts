@@ -76,7 +76,7 @@ test.for([
   await root.multi([{ type: "create", path: "/a", data: "secret", acl }]);
   await expectNoSecret(live, `lacks ${lacks}`);
   await expectNoSecret(await openFeed(port, zxid), `lacks ${lacks}`);
-  await expectNoSecret(await openFeed(port, zxid, [PacketType.ackEpoch]), "takes no packet");
+  await expectNoSecret(await openFeed(port, zxid, [PacketType.ackEpoch]), "unexpected packet");
   await root.delete("/a");
   await root.create("/last", "");
   await expectNoSecret(await openFeed(port, zxid), "/last");

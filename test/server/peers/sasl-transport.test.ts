@@ -111,9 +111,9 @@ test("a wrong password fails on both sides", async () => {
 });
 
 test.each([
-  ["it does not log in", "0000000b0000000000000000"],
-  ["it does not log in", ""],
-  ["it hung up", "5f2435013501edcc00"],
+  ["it did not authenticate", "0000000b0000000000000000"],
+  ["it did not authenticate", ""],
+  ["it disconnected", "5f2435013501edcc00"],
   ["found 2147483647", "5f2435013501edcc000000007fffffff"],
   ["found -2", "5f2435013501edcc00000000fffffffe"],
 ])("refuses a server without an answer: %s", async (reason, hex) => {

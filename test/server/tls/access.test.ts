@@ -130,7 +130,7 @@ test("a chain must be signed, current and not revoked", () => {
   expect(chainProblem(parse(own), trust, trust, 0)).toContain("not valid");
   expect(chainProblem(parse(peer), trust, trust, nowMs)).toContain("revoked");
   const sent = (who: Credentials) => ({ raw: parse(who).raw }) as never;
-  expect(revocationProblem(sent(forged), trust, nowMs)).toContain("cannot be compared");
+  expect(revocationProblem(sent(forged), trust, nowMs)).toContain("cannot be checked");
   expect(revocationProblem(sent(peer), { ...trust, trusted: [parse(peer)] }, nowMs)).toContain(
     "revoked",
   );

@@ -52,8 +52,8 @@ describe("Credentials", () => {
     ["'CN=Other' has no revocation list", { trusted: [authority, other] }],
     ["has no revocation list", { lists: new TestAuthority().revoke([]) }],
     ["a revocation list expired at", { lists: authority.revoke([], -1) }],
-    ["whole sections", { lists: good.lists + good.lists.slice(0, 100) }],
-    ["whole sections", { lists: good.lists + good.lists.slice(25) }],
+    ["complete 'X509 CRL' sections", { lists: good.lists + good.lists.slice(0, 100) }],
+    ["complete 'X509 CRL' sections", { lists: good.lists + good.lists.slice(25) }],
     ["a binary part", { lists: `${good.lists}0\x06\x09` }],
     ["a binary part", { lists: good.lists + "\0".repeat(400) }],
     [

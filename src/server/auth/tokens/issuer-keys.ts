@@ -113,6 +113,8 @@ export class IssuerKeys {
   #fail(reason: string): void {
     if (reason === this.#problem) return;
     this.#problem = reason;
-    this.#options.logger.warn("Cannot load JWT signing keys; keeping the previous ones", { reason });
+    this.#options.logger.warn("Cannot load JWT signing keys; keeping the previous ones", {
+      reason,
+    });
   }
 }
