@@ -55,7 +55,7 @@ test("open nodes below the paths get their parent's ACL, and the report names ol
     "ensemble.acl.inherit covers 3 open znodes: /kafka, /shop/old, /shop/old/a",
   );
   const { findings } = await checkSafety(loadServerConfig(file), systemTimers);
-  expect(messageOf(findings, "open_inheriting_nodes")).toMatch(/covers 3 open nodes/u);
+  expect(messageOf(findings, "open_inheriting_nodes")).toMatch(/covers 3 open znodes/u);
   for (const path of ["/kafka", "/shop/old", "/shop/old/a"]) await client.setAcl(path, shop);
   expect(await open()).toBeUndefined();
 });
