@@ -153,7 +153,7 @@ if (isServing) {
     exitCode ||= 1;
   }
 }
-// A new program in the same process keeps the container, and nothing of the old tree's memory.
+// Re-exec frees the old tree's memory without restarting the container.
 if (again.isWanted && exitCode === 0) {
   const { execPath, execArgv, argv, env } = process;
   process.execve?.(execPath, [execPath, ...execArgv, ...argv.slice(1)], env);

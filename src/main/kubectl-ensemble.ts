@@ -1,3 +1,3 @@
 #!/usr/bin/env node
-/** The plugin for kubectl. It is the same program, which looks at the name of its first file. */
+/** The kubectl plugin: the same program, which dispatches on the name of its entry file. */
 import "./start.ts";

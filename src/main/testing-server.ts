@@ -59,6 +59,6 @@ const calls: ServerCalls = {
 
 hideExperimentalWarnings();
 process.on("message", (call: Call) => {
-  // The callback takes the error of a supervisor that is gone.
+  // The callback swallows the send error if the supervisor has exited.
   void answerCall(calls, call).then((reply) => process.send?.(reply, () => undefined));
 });

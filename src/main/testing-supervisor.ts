@@ -12,7 +12,7 @@ function end(): void {
 
 for (const event of ["disconnect", "SIGTERM", "SIGINT", "SIGHUP"]) process.on(event, end);
 process.on("message", (call: Call) => {
-  // The callback takes the error of a test that is gone.
+  // The callback swallows the send error if the test has exited.
   void answerCall(supervisor, call).then((reply) => process.send?.(reply, () => undefined));
 });
 if (!process.connected) end();

@@ -4,7 +4,7 @@
  */
 import { Watchdog, type Order, type Report } from "../system/watchdog/index.ts";
 
-// `pkill node` and `pkill -f ensemble` must leave somebody who stops the command.
+// Survive `pkill node` and `pkill -f ensemble`, so that the command is still stopped.
 process.title = "lock-watchdog";
 // A service manager signals all processes of a service at once.
 for (const signal of ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT", "SIGUSR1", "SIGUSR2"]) {
@@ -12,7 +12,7 @@ for (const signal of ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT", "SIGUSR1", "SIGU
 }
 
 function report(message: Report): void {
-  // The callback also takes the error of a holder that is gone.
+  // The callback also swallows the send error if the lock holder has exited.
   process.send?.(message, () => {
     if (message.type === "ended") process.exit(0);
   });

@@ -1,6 +1,6 @@
 /**
- * A child process that answers calls. It keeps this process alive only while an answer or its end
- * is awaited. It learns of this process's end, however that comes, because its channel closes.
+ * A child process that serves RPCs. It keeps the parent alive only while a reply or its exit is
+ * awaited. It detects any exit of the parent, because the IPC channel closes.
  */
 import { spawn, type ChildProcess } from "node:child_process";
 import type { Socket } from "node:net";
@@ -43,7 +43,7 @@ export class CalledProcess<Calls extends Methods<Calls>> {
         resolve();
       };
       child.on("error", (error) => end(`could not be started: ${error.message}`));
-      child.on("close", (code, signal) => end(`has ended (${signal ?? `exit code ${code}`})`));
+      child.on("close", (code, signal) => end(`exited (${signal ?? `exit code ${code}`})`));
     });
   }
 

@@ -32,7 +32,7 @@ export interface SupervisorCalls {
 
 /** What a server starts from. */
 export interface ServerFiles {
-  /** The folder of the whole ensemble. */
+  /** The directory of the whole ensemble. */
   readonly folder: string;
   readonly configFile: string;
   /** Settings that no line of the file can make, as `name=value`. */
@@ -58,7 +58,7 @@ export interface Reply {
   readonly failure?: string;
 }
 
-/** Carries out a call. Never rejects. */
+/** Runs a call. Never rejects. */
 export async function answerCall(calls: object, { number, name, args }: Call): Promise<Reply> {
   try {
     const method = Reflect.get(calls, name) as (...args: unknown[]) => unknown;

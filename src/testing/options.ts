@@ -6,7 +6,7 @@ import type { Plan } from "./calls.ts";
 /** Options of `startEnsemble`. */
 export interface TestEnsembleOptions {
   /**
-   * The number of servers, from 1 to 9. Three go on without one of them.
+   * The number of servers, from 1 to 9. Three tolerate one failure.
    *
    * @default 1
    */
@@ -14,12 +14,12 @@ export interface TestEnsembleOptions {
   /** Keys of `zoo.cfg` for all servers, such as `{ extendedTypesEnabled: true }`. */
   readonly config?: Readonly<Record<string, string | number | boolean | undefined>>;
   /**
-   * The limit of each wait for servers: at the start, after a restart, and for a leader.
+   * Timeout for each wait for servers: at startup, after a restart, and for a leader.
    *
    * @default 60000
    */
   readonly timeoutMs?: number;
-  /** Gives up the start, which then rejects with the signal's reason. It has no effect later. */
+  /** Aborts startup, which then rejects with the signal's reason. It has no effect later. */
   readonly signal?: AbortSignal;
 }
 
@@ -75,5 +75,5 @@ function keyProblem(key: string, option: string): string | undefined {
     return `'${option}.${key}' is unknown: expected a key of zoo.cfg${hint}`;
   }
   if (!OWN_KEYS.includes(known.name)) return undefined;
-  return `'${option}.${key}' cannot be set: startEnsemble chooses folders, ports and members`;
+  return `'${option}.${key}' cannot be set: startEnsemble chooses directories, ports and members`;
 }

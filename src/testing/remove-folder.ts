@@ -1,4 +1,4 @@
-/** Removes an ensemble's folder. Each of its processes may be the last one that can. */
+/** Removes a test ensemble's directory. Any of its processes may be the last to exit. */
 import { rmSync } from "node:fs";
 import { errnoOf } from "../base/index.ts";
 

@@ -1,7 +1,6 @@
 /**
- * The side of an ensemble that a test holds. The work is done by a supervisor in another process,
- * which cleans up when the test is killed, and which neither fake timers nor a blocked event loop
- * hold up.
+ * The test's handle to an ensemble. A supervisor process does the work: it cleans up if the test is
+ * killed, and is unaffected by fake timers or a blocked event loop.
  */
 import { randomUUID } from "node:crypto";
 import { tmpdir } from "node:os";
@@ -27,7 +26,7 @@ export interface TestServer {
   readonly address: string;
 }
 
-/** A way to all servers that a test can cut, for any client in any process. */
+/** A proxy to all servers for simulating network partitions, usable from any process. */
 export interface Route {
   /** The connection string for the clients that take this route. */
   readonly connectString: string;
@@ -42,9 +41,9 @@ export interface TestEnsemble extends AsyncDisposable {
   /** The addresses of all servers, for any client. */
   readonly connectString: string;
   readonly servers: readonly TestServer[];
-  /** The temporary folder with the servers' files. */
+  /** The temporary directory with the servers' files. */
   readonly folder: string;
-  /** Connects a client by a route of its own. It is closed with the ensemble. */
+  /** Connects a client through its own route. It is closed with the ensemble. */
   connect(options?: ClientOptions & RequestOptions): Promise<EnsembleClient>;
   /**
    * Waits until all running servers serve, and returns the leader's id. A single server counts as
@@ -75,13 +74,13 @@ export interface TestEnsemble extends AsyncDisposable {
   openRoute(): Promise<Route>;
   /** Returns what a server has logged since its last start, up to the last mebibyte. */
   log(id: number): Promise<string>;
-  /** Closes the clients of `connect`, ends the servers, and removes the folder. */
+  /** Closes the clients of `connect`, ends the servers, and removes the directory. */
   close(): Promise<void>;
 }
 
 /**
- * Starts servers on free ports of 127.0.0.1, in a temporary folder, and waits until they serve.
- * They end with this process at the latest, and do not keep it alive.
+ * Starts servers on free ports of 127.0.0.1, in a temporary directory, and waits until they serve.
+ * They exit with this process at the latest, and do not keep it alive.
  *
  * @example
  * ```ts
@@ -116,7 +115,7 @@ export async function startEnsemble(options: TestEnsembleOptions = {}): Promise<
   }
 }
 
-/** The supervisor's process, and the folder that it creates. */
+/** The supervisor's process, and the directory that it creates. */
 class Supervision {
   readonly folder = resolve(tmpdir(), `ensemble-testing-${randomUUID()}`);
   readonly #process = new CalledProcess<SupervisorCalls>(
@@ -238,7 +237,7 @@ class RunningEnsemble implements TestEnsemble {
     // A client that is cut off waits for its server, until the route ends with the supervisor.
     const closed = [...this.#routes.keys()].map((client) => client.close());
     await this.#supervision.close();
-    // Under fake timers, a client never ends. They leave the timers of this module alone.
+    // Under fake timers a client never closes. They do not affect the `sleep` imported here.
     const patience = new AbortController();
     const limit = sleep(CLIENTS_END_MS_MAX, undefined, { signal: patience.signal });
     await Promise.race([Promise.all(closed), limit]).finally(() => patience.abort());

@@ -74,7 +74,7 @@ test("a test kills the leader, restarts servers, and keeps its client and its da
   await ensemble.kill(second);
   const down = [first, second].sort().join(" or ");
   await expect(ensemble.leader()).rejects.toThrow(
-    `Cannot find the leader: no majority of the servers runs: restart ${down}`,
+    `Cannot find the leader: too few servers are running for a quorum: restart ${down}`,
   );
   await Promise.all([ensemble.restart(first), ensemble.restart(second)]);
   await using direct = await connect(ensemble.servers[first - 1]?.address ?? "");
@@ -242,7 +242,7 @@ test("a server that ends by itself is reported until it is restarted", async () 
   const server = processesOf(process.pid)[1]!;
   process.kill(server, "SIGKILL");
   await eventually("the server is gone", () => !isRunning(server), WAIT_MS);
-  await expect(ensemble.leader()).rejects.toThrow("server 1 has ended (SIGKILL)");
+  await expect(ensemble.leader()).rejects.toThrow("server 1 exited (SIGKILL)");
   await ensemble.restart(1);
   expect(await ensemble.leader()).toBe(1);
 });

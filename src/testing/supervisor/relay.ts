@@ -1,4 +1,4 @@
-/** Passes the connections to one port on to a server, unless it is cut. */
+/** A TCP proxy to one server that can simulate a network partition. */
 import { once } from "node:events";
 import { connect, createServer, type Socket } from "node:net";
 import { LOCAL_HOST } from "../../system/ports/index.ts";

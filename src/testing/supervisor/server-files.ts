@@ -1,4 +1,4 @@
-/** Writes the folder and the configuration of a server for tests. */
+/** Writes the directory and the configuration of a server for tests. */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { findConfigKey, formatProperty } from "../../config/keys/index.ts";

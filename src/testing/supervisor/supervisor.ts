@@ -65,7 +65,7 @@ export class Supervisor implements SupervisorCalls {
     const { leader } = await this.#awaitLeader();
     await leader.endSession(session);
     const { zxid } = await this.#awaitLeader();
-    await this.#await("not all servers have learnt of its end", (reports) => {
+    await this.#await("not all servers applied the session expiry", (reports) => {
       return [...reports.values()].every((report) => (report?.zxid ?? -1n) >= zxid) || null;
     });
   }
@@ -86,7 +86,7 @@ export class Supervisor implements SupervisorCalls {
     for (const relay of assertDefined(this.#routes.get(route), "a route")) relay.setCut(isCut);
   }
 
-  /** Ends the servers and removes their folder. The ports end with this process. */
+  /** Ends the servers and removes their directory. The ports end with this process. */
   async close(): Promise<void> {
     this.#isClosed = true;
     await Promise.all(this.#servers.map((server) => server.kill()));
@@ -98,10 +98,10 @@ export class Supervisor implements SupervisorCalls {
   }
 
   #awaitLeader(): Promise<Leadership> {
-    return this.#await("not all servers served under a leader", (reports) => {
+    return this.#await("not all servers joined the quorum", (reports) => {
       if (this.#hasMajority()) return findLeader(reports);
       const down = this.#servers.filter(({ isRunning }) => !isRunning).map(({ id }) => id);
-      throw new Error(`no majority of the servers runs: restart ${down.join(" or ")}`);
+      throw new Error(`too few servers are running for a quorum: restart ${down.join(" or ")}`);
     });
   }
 
