@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Takes the place of ZooKeeper's zkServer.sh. Link or copy it into ZooKeeper's bin folder.
+# Takes the place of ZooKeeper's zkServer.sh. Link or copy it into ZooKeeper's bin directory.
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 home=$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")
 
@@ -19,7 +19,7 @@ if [[ -z ${ZOOCFGDIR-} ]]; then
   ZOOCFGDIR=$here/../conf
   [[ -e $ZOOCFGDIR ]] || ZOOCFGDIR=$here/../etc/zookeeper
 fi
-# These may name the pid file, the configuration and the folder of the log.
+# These may name the pid file, the configuration and the directory of the log.
 for script in zookeeper-env.sh java.env; do
   [[ ! -f $ZOOCFGDIR/$script ]] || . "$ZOOCFGDIR/$script"
 done
@@ -29,7 +29,7 @@ file=${2:-${ZOOCFG:-zoo.cfg}}
 
 case ${1-} in
   start | start-foreground | stop | restart | status)
-    # ZooKeeper's default, if this script lies in its folder.
+    # ZooKeeper's default, if this script lies in its directory.
     [[ ! -w $here/../logs ]] || ZOO_LOG_DIR=${ZOO_LOG_DIR:-$here/../logs}
     exec "${ensemble[@]}" zk-server ${ZOOPIDFILE:+--pid-file "$ZOOPIDFILE"} \
       ${ZOO_LOG_DIR:+--log-dir "$ZOO_LOG_DIR"} -- "$1" "$file"

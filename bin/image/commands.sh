@@ -1,5 +1,5 @@
 #!/bin/sh
-# The commands of the image, and those of the images whose place it takes. install.sh links this
+# The commands of the image, and those of the images that it replaces. install.sh links this
 # file under each name.
 root=${ENSEMBLE_ROOT:-}
 root=${root%/}
@@ -33,7 +33,7 @@ mode_at() {
   esac
 }
 
-# Reads where this container's server listens. It leaves no note if it needs TLS.
+# Reads where this container's server listens. The file is absent if the server requires TLS.
 read_port() {
   for note in "$root/tmp/ensemble-port" "$root/dev/shm/ensemble-port"; do
     [ -r "$note" ] && read -r host port file <"$note" && return
@@ -48,13 +48,13 @@ health() {
     return
   }
   if ! mode=$(mode_at "$host" "$port"); then
-    echo "Cannot ask $host:$port: no server answers" >&2
+    echo "Cannot query $host:$port: no response" >&2
     return 1
   fi
   if [ -n "$mode" ]; then
-    echo "$host:$port serves: $mode"
+    echo "$host:$port is serving: $mode"
   else
-    echo "$host:$port runs, but does not serve"
+    echo "$host:$port is running but not serving"
     [ "$1" = running ]
   fi
 }
@@ -80,7 +80,7 @@ zk_ready() {
     [ "$(date +%s)" -lt $end ] || break
     sleep 0.5
   done
-  echo "No server of $1 serves after $2 s" >&2
+  echo "No server in $1 is serving after $2 s" >&2
   return 1
 }
 
@@ -94,7 +94,7 @@ case ${0##*/} in
     esac
     ;;
   ensemble-healthcheck)
-    # Docker knows no answer for "does not apply", and ends sick tasks.
+    # Docker has no "not applicable" result, and kills unhealthy tasks.
     if ! read_port && ! has_config && runs_other_command; then
       echo "Not checked: this container does not run 'ensemble container'"
       exit 0

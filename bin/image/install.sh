@@ -1,7 +1,7 @@
 #!/bin/sh
-# Lays out the folders and commands of the images zookeeper, bitnami/zookeeper and
+# Lays out the directories and commands of the images zookeeper, bitnami/zookeeper and
 # confluentinc/cp-zookeeper.
-#   install.sh [ROOT]    ROOT is a folder that stands for /
+#   install.sh [ROOT]    ROOT is a directory that stands for /
 set -eu
 root=${1-}
 here=$(dirname "$0")
@@ -21,7 +21,7 @@ link() {
 
 link commands.sh /usr/local/bin ensemble-entrypoint ensemble-healthcheck zkServer.sh zkCli.sh cub
 link commands.sh /usr/bin zookeeper-shell
-# For bin/zkServer.sh from the working folder.
+# For bin/zkServer.sh from the working directory.
 link commands.sh /opt/ensemble/bin zkServer.sh zkCli.sh
 for line in 3.8 3.9; do
   for patch in 0 1 2 3 4 5 6 7; do
@@ -34,7 +34,7 @@ link commands.sh /opt/bitnami/scripts/zookeeper entrypoint.sh setup.sh run.sh he
 link bitnami-library.sh /opt/bitnami/scripts liblog.sh libzookeeper.sh zookeeper-env.sh
 link commands.sh /etc/confluent/docker configure ensure launch run
 
-# A new volume takes its owner and its mode from the folder that it is mounted on. Any user id
+# A new volume takes its owner and its mode from the directory that it is mounted on. Any user id
 # must be able to write there.
 for folder in /backups /conf /data /datalog /logs \
   /bitnami/zookeeper /bitnami/zookeeper/data /opt/bitnami/zookeeper/conf \

@@ -1,4 +1,4 @@
-/** Builds the program for those who read its commands and run none: the manual, and its tests. */
+/** Builds the command tree for introspection only, by the manual generator and tests. */
 import type { Command } from "commander";
 import { systemTimers } from "../system/index.ts";
 import { createProgram, type ProgramDeps } from "./program.ts";

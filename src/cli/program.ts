@@ -46,7 +46,7 @@ export interface ProgramDeps extends ConsoleDeps, ScriptDeps, Omit<ServeDeps, "l
   /** The name of this machine. */
   readonly host: string;
   readonly workingFolder: string;
-  /** The words that start this program again. */
+  /** The command line that starts this program again. */
   readonly self: readonly [string, ...string[]];
   readonly runAgain: MemberDeps["runAgain"];
   /** Returns the file that `ensemble up` runs when the user names none. */
@@ -70,7 +70,7 @@ export function createProgram(deps: ProgramDeps): Command {
   return addExamples(
     program.helpCommand("help [command]", "print the options and examples of a command"),
     ["up", "Try three members on this machine"],
-    ["shell -s zk1:2181 ls /", "Look at the nodes of any ensemble, also an Apache ZooKeeper one"],
+    ["shell -s zk1:2181 ls /", "List znodes on Ensemble or Apache ZooKeeper"],
   );
 }
 

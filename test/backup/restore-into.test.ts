@@ -99,7 +99,7 @@ test.for([
   const lines = await linesOf([registerRestore], ["restore", ...from, ...moment, "--into", cfg]);
   const words = ["restore", ...from, "--zxid", "0x100000003", "--into", cfg];
   expect(lines.slice(2, 4)).toEqual([
-    "Before you start any server, each other voter needs the same moment:",
+    "Before you start any server, each other voter needs the same recovery target:",
     `  ensemble ${words.join(" ")}`,
   ]);
   source.add(2).roll();

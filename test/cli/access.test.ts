@@ -62,7 +62,7 @@ test.each([
   ["--tls-ca FILE", "expected a store in PEM, JKS or PKCS12"],
   ["--tls-ca FILE-not", "no such file"],
   ["--tls-cert FILE", "expected a store in PEM, JKS or PKCS12"],
-  ["--auth-file FILE", "is no identity"],
+  ["--auth-file FILE", "is not a valid identity"],
 ])("%s is refused, without the content of a file", (line, message) => {
   expect(() => read(line)).toThrow(message);
   expect(() => read(line)).not.toThrow("from a file");

@@ -95,7 +95,7 @@ test("a missing log and a damaged one are reported, and the later logs are still
   writeFileSync(first, readFileSync(first).subarray(0, 300));
   const { lines, remarks, error } = await inspectLog(folder, "--type", "setACL");
   expect(lines.at(-1)).toContain("zxid=0x200000012");
-  expect(remarks).toContain("The logs lack what happened between 0x200000007 and 0x200000012");
+  expect(remarks).toContain("The logs have a gap between 0x200000007 and 0x200000012");
   expect(error).toMatchObject({ exitCode: 2, message: expect.stringContaining(first) as string });
 });
 

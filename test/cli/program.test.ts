@@ -68,7 +68,7 @@ test("--help has the commands in groups, without those that only the operator ru
   const order = [
     "Options:",
     "Run:",
-    "Look:",
+    "Inspect:",
     "Data:",
     "Scripts:",
     "Backup:",
@@ -85,7 +85,7 @@ test.each([
   [["backup", "list"], 2, "missing required argument 'archive'"],
   [["up", "--client-port-base", "x"], 2, "Expected a port"],
   [["import", "-", "--only-missing", "--delete-extra"], 2, "cannot be used with"],
-  [["blame", "/backups", "app"], 2, "Expected the path of a node"],
+  [["blame", "/backups", "app"], 2, "Expected a znode path"],
   [["inspect", "log"], 1, "missing required argument 'file'"],
   [["inspect", "log", "x", "--since", "yesterday"], 1, "or a duration such as 2h"],
 ])("the mistake in %j exits with %i", async (words, exitCode, message) => {

@@ -13,7 +13,7 @@ async function failureOf(...args: string[]): Promise<unknown> {
 
 test.each([
   [["export", "app"], "Cannot export 'app': the path is not valid"],
-  [["export", "/app", "--zxid", "0x1"], "--zxid reads the past: expected --archive with it"],
+  [["export", "/app", "--zxid", "0x1"], "--zxid requires --archive"],
   [["export", "/app", "--exact", "--id", "0"], "--id is '0': expected a whole number from 1"],
   [["export", "/app", "-t", "soon"], "--timeout is 'soon': expected milliseconds"],
   [["import", "-", "--raise-max", "all"], "--raise-max is 'all': expected a whole number"],
@@ -28,7 +28,7 @@ test("the message about a wrong identity does not repeat it", async () => {
   const { error, remarks } = await runCommands([registerSubtree], words);
   expect(remarks).toEqual([expect.stringMatching(/^warning: .* into --auth-file$/u)]);
   expect(error).toMatchObject({ exitCode: 2 });
-  expect(String(error)).toContain("--auth is no identity: expected scheme:credentials");
+  expect(String(error)).toContain("--auth is not a valid identity: expected scheme:credentials");
   expect(String(error)).not.toContain("hunter2");
 });
 

@@ -30,9 +30,9 @@ describe("createEventPrinter()", () => {
         { ...failure, exitCode: 1, signal: null, lastWords: null },
       ),
     ).toEqual([
-      "Member 1 ended unexpectedly (exit code 1): Disk gone",
-      "Member 1 ended unexpectedly (SIGKILL)",
-      "Member 1 ended unexpectedly (exit code 1)",
+      "Member 1 exited unexpectedly (exit code 1): Disk gone",
+      "Member 1 exited unexpectedly (SIGKILL)",
+      "Member 1 exited unexpectedly (exit code 1)",
     ]);
   });
 
@@ -59,9 +59,9 @@ describe("createEventPrinter()", () => {
 describe("adviseOnCount()", () => {
   test.each([
     [1, []],
-    [2, ["2 members survive the loss of none, as 1 does; 3 survive the loss of 1"]],
+    [2, ["2 members tolerate 0 failures, the same as 1; 3 tolerate 1"]],
     [3, []],
-    [4, ["4 members survive the loss of 1, as 3 do; 5 survive the loss of 2"]],
+    [4, ["4 members tolerate 1 failure, the same as 3; 5 tolerate 2"]],
   ])("returns the advice for %i members, if there is any", (replicas, lines) => {
     expect(adviseOnCount(replicas)).toEqual(lines);
   });

@@ -374,7 +374,7 @@ describe.skipIf(!HAS_PODS)("The image", () => {
     await eventually("it serves", isServing, PATIENCE_MS);
     expect(await inPod("zkServer.sh status")).toContain("Mode: standalone");
     expect(await inPod("./bin/zkCli.sh ls /")).toBe("[zookeeper]\n");
-    expect(await inPod("ensemble-healthcheck")).toBe("localhost:2181 serves: standalone\n");
+    expect(await inPod("ensemble-healthcheck")).toBe("localhost:2181 is serving: standalone\n");
     // What the scripts and probes of Bitnami's chart call.
     expect(await inPod("hostname -s; timeout 9 openssl version")).toMatch(/^plain\nOpenSSL/u);
   });

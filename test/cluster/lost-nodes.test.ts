@@ -67,7 +67,7 @@ async function followAdvice(node: string): Promise<void> {
   const advice = /kubectl ensemble (move .*)/u.exec(stdout)?.[1] ?? "";
   const moved = await plugin(`${advice} --timeout 3m`);
   console.log(moved.stderr);
-  const said = expect.stringContaining(`serves on ${node}`) as string;
+  const said = expect.stringContaining(`is now serving on ${node}`) as string;
   expect(moved).toMatchObject({ code: 0, stdout: said });
 }
 

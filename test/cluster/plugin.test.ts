@@ -95,7 +95,7 @@ describe("On a healthy ensemble", () => {
     expect(status.stdout).toMatch(
       new RegExp(`^${await ensemble.leader()} +\\d +leader +serves`, "mu"),
     );
-    expect(status.stdout).toContain("schedule three: archives every change");
+    expect(status.stdout).toContain("schedule three: archiving continuously");
     expect(doctor.stdout).toContain("the ensemble survives the loss of any one host");
     expect(top).toMatchObject({ code: 0, stdout: expect.stringContaining("3 of 3 serving") });
   });
@@ -105,7 +105,9 @@ describe("On a healthy ensemble", () => {
     const following = start("kubectl", "ensemble", "logs", "-n", namespace, "-f", "--json");
     await expect.poll(following.output, withRetry).toContain("Role changed");
     const from = following.output().length;
-    expect((await plugin(`transfer-leader --to ${to}`)).stdout).toContain(`${to} leads now`);
+    expect((await plugin(`transfer-leader --to ${to}`)).stdout).toContain(
+      `${to} is now the leader`,
+    );
     await expect.poll(() => ensemble.leader(), withRetry).toBe(to);
     const isLeading = new RegExp(`"pod":"${to}".*"Role changed".*"lead`, "u");
     await expect.poll(() => following.output().slice(from), withRetry).toMatch(isLeading);

@@ -88,7 +88,7 @@ await describeWithPeers("Archives in S3", [installS3Server], () => {
     for (const archiver of both) {
       archiver.child.kill("SIGINT");
       expect(await archiver.exit).toBe(0);
-      expect(archiver.output).not.toContain("Base of");
+      expect(archiver.output).not.toContain("Base backup of");
     }
     expect(await run("backup", "verify", archive)).toMatch(/^[^\n]+: good\n$/u);
     const zxid = formatHex(wanted.mzxid);

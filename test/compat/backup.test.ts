@@ -49,7 +49,7 @@ await describeWithPeers("Backups of Apache ZooKeeper", installers, () => {
     // The second run continues where the first one has ended.
     const second = command(...follow);
     await second.match(/^Archiving old from 0x/mu);
-    expect(second.output).not.toContain("Base of");
+    expect(second.output).not.toContain("Base backup of");
     const last = await client.setData("/app", "v4");
     await eventually("everything is archived", async () => {
       const list = command("backup", "list", kind, "--json");
@@ -83,9 +83,11 @@ await describeWithPeers("Backups of Apache ZooKeeper", installers, () => {
       expect(await base.exit, base.output).toBe(0);
       return base.output;
     };
-    expect(await create()).toMatch(/restored since\nwarning: So 'old~2' begins\nBase of old~2: /u);
+    expect(await create()).toMatch(
+      /restored since\nwarning: So 'old~2' begins\nBase backup of old~2: /u,
+    );
     await Promise.all(Array.from({ length: 600 }, () => next.setData("/app", "x".repeat(100))));
-    expect(await create()).toMatch(/^Base of old~2: /u);
+    expect(await create()).toMatch(/^Base backup of old~2: /u);
     await next.close();
     await group.stop();
     for (const { dataFolder } of group.members) {

@@ -33,7 +33,7 @@ await describeWithPeers("Beside ZooKeeper and Ensemble 0.2.0", [install], () => 
     expect(lines.slice(-3)).toEqual([
       `${group.connectString(1)} cannot shed clients: it is a ZooKeeper server`,
       `${group.connectString(2)} cannot shed clients: its version lacks the admin command shed_connections`,
-      "The clients are not even: a busy server cannot shed clients",
+      "Clients are unbalanced: a busy server cannot shed clients",
     ]);
   }, 240_000);
 });

@@ -34,7 +34,7 @@ test("data folders are found from their parent folders and from version-2", asyn
   const failureOf = async (...words: string[]): Promise<string> =>
     String((await runCommands([registerInspect, registerBlame], words)).error);
   const hint = `did you mean '${one}'?`;
-  const noData = `No server's data in '${member}': no folder version-2; ${hint}`;
+  const noData = `No server data in '${member}': no version-2 directory; ${hint}`;
   expect(await failureOf("inspect", "verify", member)).toContain(noData);
   expect(await failureOf("blame", member, "/")).toContain(noData);
   expect(await failureOf("inspect", "log", member)).toContain(hint);

@@ -34,7 +34,7 @@ test("an archiver without the private key takes its bases from the ensemble", as
   const client = await connect(ensemble.connectString());
   for (let count = 0; count < 30; count++) await client.create(`/sealed${count}`, "value");
   await client.close();
-  await archiver.match(/^Base of [^]*^Base of /mu);
+  await archiver.match(/^Base backup of [^]*^Base backup of /mu);
   const status = (await (await fetch(url)).json()) as ArchiverReport;
   expect(status).toMatchObject({ following: true, lastVerifiedTime: null, lastError: null });
 });
@@ -98,7 +98,7 @@ test("an archiver proves its archive by itself, and goes on archiving meanwhile"
 
   const client = await connect(ensemble.connectString());
   for (let count = 0; count < 150; count++) await client.create(`/n${count}`, "value");
-  await archiver.match(/^Good drill of /mu);
+  await archiver.match(/^Successful restore test of /mu);
   await client.create("/last", null);
   const { mtimeMs } = (await client.exists("/last"))!;
   await client.close();

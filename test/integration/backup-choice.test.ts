@@ -124,7 +124,7 @@ test("a time that an archiver is about to reach is waited for", async () => {
   const { folder, newest } = await layOut();
   const timeMs = Date.now();
   const run = offer(folder, "--ensemble", "after", "--time", new Date(timeMs).toISOString());
-  await run.match(/^The archive has not reached this moment yet/mu);
+  await run.match(/^The archive has not reached the recovery target yet/mu);
   newest.skewMs += timeMs - newest.timeMs;
   newest.create("/later", 6);
   await newest.addSegment(6, 6);

@@ -62,7 +62,7 @@ test(
       return true;
     };
     const during = await client.setData("/app", "v2");
-    await first.match(/^Not archiving, trying again: Cannot write .* HTTP 503 SlowDown/mu);
+    await first.match(/^Not archiving, retrying: Cannot write .* HTTP 503 SlowDown/mu);
     s3.fault = () => false;
     // The connection to the leader has lasted, so the archiver asks for nothing again.
     await first.match(new RegExp(`^Archiving \\S+ from ${formatHex(during.mzxid)} on`, "mu"));
@@ -72,7 +72,7 @@ test(
     await client.setData("/app", "v3");
     const second = new CommandRun(folder, "backup", ...follow);
     await second.match(/^Archiving \S+ from 0x/mu);
-    expect(second.output).not.toMatch(/Base of|Not archiving/u);
+    expect(second.output).not.toMatch(/Base backup of|Not archiving/u);
     const last = await client.setData("/app", "v4");
     await client.close();
     await eventually("the last transaction is listed, without a key", async () => {
@@ -110,7 +110,7 @@ test("an archiver that cannot write asks the leader for all data less and less o
   const archive = `s3://backups/denied?endpoint=${s3.endpoint}`;
   const servers = ensemble.connectString();
   const archiver = new CommandRun(folder, "backup", "archive", archive, "-s", servers);
-  await archiver.match(/^Not archiving, trying again: Cannot write .* HTTP 400 InvalidRequest/mu);
+  await archiver.match(/^Not archiving, retrying: Cannot write .* HTTP 400 InvalidRequest/mu);
   await eventually("it has tried three times", () => Promise.resolve(tries.length >= 3));
   s3.fault = () => false;
   const [first = 0, second = 0, third = 0] = tries;

@@ -78,7 +78,7 @@ test("an archiver that was away for too long names the gap, and a new base follo
   await client.close();
   const second = archive();
   const [, url = ""] = await second.match(/^Status: (\S+)$/mu);
-  await second.match(/^Base of /mu);
+  await second.match(/^Base backup of /mu);
   const report = async (): Promise<ArchiverReport> =>
     (await (await fetch(url)).json()) as ArchiverReport;
   await eventually("the status names the gap", async () => (await report()).gaps.length === 1);

@@ -65,7 +65,7 @@ test("the compose file makes three servers, whose health is their own", async ()
     60_000,
   );
   const alive = await root.exec("/usr/local/bin/ensemble", "container", "--health", "running");
-  expect(alive).toMatchObject({ exitCode: 0, stdout: expect.stringContaining("does not serve") });
+  expect(alive).toMatchObject({ exitCode: 0, stdout: expect.stringContaining("not serving") });
 });
 
 test("Bitnami's chart starts it, and its logins protect the root", async () => {
@@ -138,7 +138,7 @@ test("the health check reaches a server that has only a port for TLS", async () 
     60_000,
   );
   const { stdout } = await root.exec(HEALTHCHECK);
-  expect(stdout).toBe(`127.0.0.1:${port} serves: standalone\n`);
+  expect(stdout).toBe(`127.0.0.1:${port} is serving: standalone\n`);
 });
 
 test("arguments are a command of Ensemble, which the health check leaves alone", async () => {

@@ -105,7 +105,7 @@ describe("A server with another tree", () => {
       "3",
     );
     expect(await move.exit).toBe(5);
-    expect(move.output).toContain("Server 3 has other data");
+    expect(move.output).toContain("Server 3 has diverged");
     expect(reports(3)).toMatchObject([{ keptBecause: "ensemble.resyncOnMismatch is false" }]);
   });
 

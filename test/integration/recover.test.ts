@@ -77,7 +77,7 @@ describe("ensemble recover", () => {
 
     const asked = await recover(1);
     expect(asked.exitCode).toBe(1);
-    expect(asked.stdout).toContain("What may be lost: everything acknowledged after 0x");
+    expect(asked.stdout).toContain("Possible data loss: all writes acknowledged after 0x");
     expect(asked.stderr).toContain("Nothing was changed");
     expect(readFileSync(zooCfgPath)).toEqual(own);
 

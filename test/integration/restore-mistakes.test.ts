@@ -60,7 +60,7 @@ test("one restored voter does not roll the others back, and its undo lets it joi
 
   await group.kill(odd);
   const undo = /To undo it: ensemble (.*)/u.exec(output)![1]!.split(" ");
-  expect(await run(group, ...undo)).toContain("back as they were");
+  expect(await run(group, ...undo)).toContain("original files were put back");
   await group.start("ensemble", odd);
   expect(await nodesAt(group, odd)).toEqual(["new", "old"]);
 });

@@ -53,7 +53,7 @@ describe("lock", () => {
     expect(ends).toEqual([
       [42, ""],
       [137, ""],
-      [124, "ensemble: Cannot get '/taken' within 200ms: web\\x1b1 holds it\n"],
+      [124, "ensemble: Cannot acquire '/taken' within 200ms: web\\x1b1 holds it\n"],
       [125, expect.stringMatching(/^ensemble: Cannot create '\/zookeeper\/config\/x/u)],
       [126, "ensemble: Cannot run '/': it is not an executable file\n"],
       [127, "ensemble: Cannot run './missing': not found\n"],
@@ -99,7 +99,7 @@ describe("lock", () => {
     await Promise.all(runs.map((run) => run.match(/started/u)));
     expect(await site.run("lock /two --holders 2 --wait 0", "echo ran")).toEqual([
       124,
-      "ensemble: Cannot get '/two': it has 2 holders already\n",
+      "ensemble: Cannot acquire '/two': it has 2 holders already\n",
     ]);
   });
 });
@@ -154,7 +154,7 @@ describe("run-once", () => {
     await eventually("the watchdog ends", () => stateOf(Number(watchdog)) === "Z");
     await deleteHolder("/half/lock");
     runner.child.kill("SIGCONT");
-    expect(await endOf(runner)).toEqual([125, expect.stringContaining("ended with code 0, but")]);
+    expect(await endOf(runner)).toEqual([125, expect.stringContaining("exited with code 0, but")]);
     expect(await site.run("run-once /half", "echo ran")).toEqual([
       125,
       expect.stringMatching(/^ensemble: '\/half' was interrupted: a started it .*--retry\n$/u),
@@ -165,7 +165,7 @@ describe("run-once", () => {
     await client.create("/foreign/result", "mine", { parents: "persistent" });
     expect(await site.run("run-once /foreign --reset")).toEqual([
       125,
-      "ensemble: '/foreign/result' is no record of run-once: use another path\n",
+      "ensemble: '/foreign/result' is not a run-once record: use another path\n",
     ]);
     expect(String((await client.getData("/foreign/result")).data)).toBe("mine");
   });

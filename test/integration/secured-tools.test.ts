@@ -184,7 +184,10 @@ async function runAdminCommands(tools: Tools): Promise<void> {
   await tools.run(`sessions ${session} ${access}`, "x509:CN=admin");
   await tools.run(`end-session ${session} ${access}`);
   await tools.run(`rebalance ${access} --admin-port ${site.ports.admin}`);
-  await tools.run(`transfer-leader ${access} --admin-port ${site.ports.admin}`, "leads now");
+  await tools.run(
+    `transfer-leader ${access} --admin-port ${site.ports.admin}`,
+    "is now the leader",
+  );
 }
 
 async function useFiles(tools: Tools): Promise<void> {

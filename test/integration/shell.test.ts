@@ -57,7 +57,7 @@ test("mv changes nothing if another client writes at the last moment", async () 
     await other.create(`${root}/leaf`, "old", { parents: "persistent" });
     let written = "";
     client.overtake = async () => (written = await write(`${root}/leaf`));
-    const conflict = `somebody else has changed '${root}/leaf' meanwhile; nothing was moved`;
+    const conflict = `'${root}/leaf' was modified concurrently; nothing was moved`;
     await expect(runCommand(shell, ["mv", root, "/moved"])).rejects.toThrow(conflict);
     expect(String((await other.getData(written)).data)).toBe("new");
     expect([await other.exists("/moved"), await client.getEphemerals()]).toEqual([null, []]);

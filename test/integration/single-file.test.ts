@@ -68,7 +68,7 @@ test("the single file is the whole program", async () => {
   await archiver.match(/^Base /mu);
   await using client = await connect(servers[1]!);
   await Promise.all(Array.from({ length: 50 }, (_, at) => client.create(`/n${at}`)));
-  await archiver.match(/^Good drill of /mu);
+  await archiver.match(/^Successful restore test of /mu);
 
   // Workers for clients, and the packages for key stores.
   const [port, securePort] = await findFreePorts(2);

@@ -213,8 +213,8 @@ test("transfer-leader moves the leadership, with a login where the root needs on
   const moveTo = (id: unknown) =>
     administer("transfer-leader", "--auth-file", file, "--to", String(id));
   expect((await moveTo(9)).error).toMatchObject({ exitCode: 3 });
-  expect((await moveTo(leader)).lines).toEqual([`Server ${leader} leads already`]);
-  expect((await moveTo(target)).lines.join()).toContain(`Server ${target} leads now`);
+  expect((await moveTo(leader)).lines).toEqual([`Server ${leader} is already the leader`]);
+  expect((await moveTo(target)).lines.join()).toContain(`Server ${target} is now the leader`);
   expect(await ensemble.whenLed()).toBe(target);
   await ensemble.whenServing();
   await moveTo(leader);

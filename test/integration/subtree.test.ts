@@ -156,7 +156,9 @@ test("only what has changed is changed back, also below another node", async () 
   await client.delete("/conf/n3");
   await client.create("/conf/new");
   const kept = await done("import", "conf", ...connection());
-  expect(kept).toContain("1 created, 2 changed, 0 deleted, 998 unchanged; 1 that the file");
+  expect(kept).toContain(
+    "1 created, 2 changed, 0 deleted, 998 unchanged; 1 kept that are not in the file",
+  );
   await client.setData("/conf/n1", "other");
   const exact = await done("import", "conf", ...connection(), "--delete-extra");
   expect(exact).toContain("0 created, 1 changed, 1 deleted, 1000 unchanged\n");

@@ -119,7 +119,7 @@ describe("ensemble up, when the file is edited", () => {
     await expect.poll(rejected, { timeout: 10_000 }).not.toBe(before);
     sockets.forEach((socket) => socket.destroy());
     expect(findViolations(history, await dumpTree(addressesOf(members)))).toEqual([]);
-    expect(run.output.slice(from)).not.toMatch(/is stopping|started, pid|ended unexpectedly/u);
+    expect(run.output.slice(from)).not.toMatch(/is stopping|started, pid|exited unexpectedly/u);
     edited.run.child.kill("SIGINT");
     expect(await edited.run.exit).toBe(0);
   });

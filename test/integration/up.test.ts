@@ -57,10 +57,10 @@ describe("ensemble up", () => {
     allowExit("SIGKILL");
     process.kill(leader.pid, "SIGKILL");
     await first.match(
-      new RegExp(`Member ${leader.id} ended unexpectedly \\(SIGKILL\\)`, "u"),
+      new RegExp(`Member ${leader.id} exited unexpectedly \\(SIGKILL\\)`, "u"),
       seen,
     );
-    await first.match(/Member \d is leader|The quorum serves again/u, seen);
+    await first.match(/Member \d is leader|Quorum restored/u, seen);
     await first.match(new RegExp(`Member ${leader.id} is follower`, "u"), seen);
 
     first.child.kill("SIGINT");
@@ -159,7 +159,7 @@ describe("ensemble up", () => {
       "a field that is for Kubernetes",
       `${YAML}spec: {paused: true}`,
       [],
-      "e.yaml: spec.paused: expected not to be set, as 'ensemble up' has no use for it yet",
+      "e.yaml: spec.paused: not supported by 'ensemble up' yet; remove it",
     ],
     [
       "an unknown setting",
@@ -176,7 +176,7 @@ describe("ensemble up", () => {
     ["a bad option", YAML, ["--client-port-base", "x"], "Expected a port, 0 to 65535."],
     ["a bad option", YAML, ["--host", "zk1"], "Expected an IP address of this machine"],
     ["no room", YAML, ["--admin-port-base", "65535"], "--admin-port-base: expected room for 3"],
-    ["no folder", YAML, ["--data-dir", ""], "Expected a folder."],
+    ["no folder", YAML, ["--data-dir", ""], "Expected a directory."],
     ["a file in the way", YAML, ["--data-dir", "e.yaml/data"], /Cannot create .*: a file exists/u],
   ])("refuses %s with a one-line error", async (what, yaml, flags, message) => {
     const folder = yaml === null ? temporaryFolder() : folderWith(yaml);

@@ -1,4 +1,4 @@
-/** Runs `rebalance`: checks that the ensemble is well, evens out its clients, and reports. */
+/** Runs `rebalance`: checks ensemble health, rebalances the clients, and reports. */
 import { balancesOf, rebalance } from "../../admin/actions/index.ts";
 import { takesClients, type AskedEnsemble } from "../../admin/index.ts";
 import { EnsembleError, formatCount } from "../../base/index.ts";
@@ -31,17 +31,17 @@ export async function runRebalance(flags: AdminFlags, deps: CommandDeps): Promis
     ...servers.flatMap(({ name, problem }) =>
       problem === null ? [] : escapeLine(`${name} cannot shed clients: ${problem}`),
     ),
-    reason === null ? "The clients are even" : escapeLine(`The clients are not even: ${reason}`),
+    reason === null ? "Clients are balanced" : escapeLine(`Clients are unbalanced: ${reason}`),
   ]);
   if (!result.even) deps.setExitCode(ExitCode.refused);
 }
 
-/** Clients that are sent away from a sick ensemble may find no server. */
+/** Clients disconnected from an unhealthy ensemble may be unable to reconnect. */
 async function requireWell(target: AskedEnsemble, servingCount: number): Promise<void> {
   const observation = await gatherStatus(await target.find(), target.options);
   const { state, reason, members } = evaluateStatus(observation, target.doctor);
   if (state === "well" && members.length === servingCount) return;
-  const why = state === "well" ? "has servers that do not answer from here" : reason;
+  const why = state === "well" ? "has servers that are unreachable from here" : reason;
   const message = `No client was moved, because the ensemble ${why}; 'status' shows the next step`;
   throw new EnsembleError("conditionNotMet", escapeLine(message));
 }

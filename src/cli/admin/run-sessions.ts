@@ -49,7 +49,7 @@ async function readPages(
   ensemble: AdminContext,
   { limit, ...query }: { filter: string; sort: SessionOrder; limit: number },
 ) {
-  // A session whose figures change between two pages may be on both.
+  // A session whose values change between two pages may be on both.
   const sessions = new Map<string, ListedSession>();
   const unknown = new Set<string>();
   let isComplete = true;

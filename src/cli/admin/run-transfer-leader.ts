@@ -1,4 +1,4 @@
-/** Runs `transfer-leader`: asks the leader to hand over. It decides whether the target can lead. */
+/** Runs `transfer-leader`. The current leader decides whether the target is eligible. */
 import { APACHE_CANNOT_HAND_OVER, postAdmin, type Server } from "../../admin/actions/index.ts";
 import { EnsembleError, formatDuration } from "../../base/index.ts";
 import { readCount } from "../shared/option-values.ts";
@@ -20,7 +20,7 @@ export async function runTransferLeader(flags: TransferFlags, deps: CommandDeps)
     if (admin === null) {
       throw new EnsembleError(
         "refused",
-        "The leader's admin server is off: see admin.enableServer",
+        "The leader's admin server is disabled: see admin.enableServer",
       );
     }
     const parameters = wanted === undefined ? {} : { target: String(wanted) };
@@ -29,30 +29,30 @@ export async function runTransferLeader(flags: TransferFlags, deps: CommandDeps)
   });
   new Output(flags, deps).result(result, ({ previousLeader, leader, tookMs }) => [
     leader === previousLeader
-      ? `Server ${leader} leads already`
-      : `Server ${leader} leads now, after a hand-over of ${formatDuration(tookMs)}`,
+      ? `Server ${leader} is already the leader`
+      : `Server ${leader} is now the leader; the transfer took ${formatDuration(tookMs)}`,
   ]);
 }
 
-/** A leader's data spreads to every server that needs a snapshot. */
+/** A diverged leader would spread its data to every server that needs a snapshot. */
 function refuseOtherData(target: Server | undefined): void {
   const concerns = target?.report.concerns ?? [];
   if (!concerns.some(({ alert, isFault }) => isFault && alert === "EnsembleTreesDiffer")) return;
-  const problem = `Server ${target?.id} has other data than the leader`;
+  const problem = `Server ${target?.id} has diverged from the leader`;
   throw new EnsembleError("conditionNotMet", `${problem}; 'status' shows the next step`);
 }
 
-/** Of two that claim to lead, it is the one with the later epoch. */
+/** If two servers claim leadership, the one with the later epoch wins. */
 function findLeader(serving: readonly Server[]): Server {
   const [leader] = serving
     .filter(({ report }) => report.mode === "leader")
     .sort((left, right) => Number((right.report.zxid ?? 0n) - (left.report.zxid ?? 0n)));
   if (leader !== undefined) return leader;
   if (serving.some(({ report }) => report.mode === "standalone")) {
-    throw new EnsembleError("refused", "A standalone server has nobody to hand over to");
+    throw new EnsembleError("refused", "A standalone server cannot transfer leadership");
   }
   throw new EnsembleError(
     "notServing",
-    "No server that answers leads; 'status' shows the next step",
+    "No reachable server is the leader; 'status' shows the next step",
   );
 }

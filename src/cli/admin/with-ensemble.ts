@@ -1,4 +1,4 @@
-/** Lets a command ask and change an ensemble at its admin ports. */
+/** Lets a command query and modify an ensemble through its admin ports. */
 import { ActionError, AdminContext, reachServers, type Server } from "../../admin/actions/index.ts";
 import type { ActionScope } from "../../admin/actions/index.ts";
 import { EnsembleError, type ErrorKind } from "../../base/index.ts";
@@ -36,7 +36,7 @@ export async function withEnsemble<Result>(
   const serving = servers.filter(({ isServing }) => isServing);
   if (serving.length === 0) {
     const lines = lacks.map(([name, reason]) => escapeLine(`  ${name}: ${reason}`));
-    const first = "No server that answers serves; 'status' shows the next step";
+    const first = "No reachable server is serving; 'status' shows the next step";
     throw new EnsembleError("notServing", [first, ...lines].join("\n"));
   }
   try {

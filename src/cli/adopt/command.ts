@@ -16,10 +16,10 @@ export function registerAdopt(program: Command, deps: CommandDeps, prefix = ""):
   const command: Command = program
     .command("adopt")
     .helpGroup("Run:")
-    .summary("print the Ensemble that takes over a running ZooKeeper")
+    .summary("generate an Ensemble manifest to migrate from ZooKeeper")
     .description(
-      "Look at a running ZooKeeper ensemble, and print the Ensemble that takes it over on " +
-        "Kubernetes. Standard error lists what will differ, and what blocks the import; then " +
+      "Inspect a running ZooKeeper ensemble, and print an Ensemble manifest to migrate it to " +
+        "Kubernetes. Differences and blockers go to standard error; with a blocker, " +
         "the exit code is 1. Changes nothing, unless you name a StatefulSet and add --apply.",
     )
     .argument("<servers>", "host:port,host:port; one server is usually enough. Or statefulset/NAME")
@@ -29,18 +29,16 @@ export function registerAdopt(program: Command, deps: CommandDeps, prefix = ""):
       "zookeeper",
     )
     .option("-n, --namespace <name>", "its namespace")
-    .option("--admin-port <ports>", "read Java's flags from the admin servers, usually at 8080")
+    .option("--admin-port <ports>", "read JVM flags from the admin servers, usually on 8080")
     .option("--zoo-cfg <file>", "read the settings from a copy of this file")
-    .option("--auth-file <file>", "check this user, who must reconfigure: digest:user:password")
+    .option("--auth-file <file>", "verify that this user may reconfigure: digest:user:password")
     .optionsGroup("For a StatefulSet:")
-    .option("--apply", "carry out the plan, or continue it")
-    .option("--join-only", "with --apply: stop before the step without return")
-    .addOption(
-      new Option("--cancel", "undo what --apply has done").conflicts(["apply", "joinOnly"]),
-    )
-    .option("-y, --yes", "do not ask")
-    .option("--manager-stopped", "the program that manages the StatefulSet is stopped")
-    .option("--dns-wait <duration>", "how long clients may remember an address", "60s")
+    .option("--apply", "execute or resume the plan")
+    .option("--join-only", "with --apply: stop before the point of no return")
+    .addOption(new Option("--cancel", "roll back --apply").conflicts(["apply", "joinOnly"]))
+    .option("-y, --yes", "skip the confirmation prompt")
+    .option("--manager-stopped", "confirm that the tool managing the StatefulSet is stopped")
+    .option("--dns-wait <duration>", "how long clients may cache DNS records", "60s")
     .option("--timeout <duration>", "stop waiting after this time", "30m")
     .optionsGroup("")
     .action(async (servers: string) => {
@@ -62,7 +60,7 @@ export function registerAdopt(program: Command, deps: CommandDeps, prefix = ""):
       "Write the manifest, with the settings of the file",
     ],
     [`${prefix}adopt statefulset/zk -n prod`, "Show the plan for a StatefulSet"],
-    [`${prefix}adopt statefulset/zk -n prod --apply`, "Take it over, with its names"],
+    [`${prefix}adopt statefulset/zk -n prod --apply`, "Migrate it, keeping its DNS names"],
   );
 }
 

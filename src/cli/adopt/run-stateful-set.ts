@@ -1,6 +1,6 @@
 /**
- * `adopt statefulset/NAME`: prints the plan for taking over a StatefulSet of ZooKeeper servers, and
- * carries it out or undoes it after consent. The StatefulSet has the record of what was begun.
+ * `adopt statefulset/NAME`: prints the migration plan for a ZooKeeper StatefulSet, and executes or
+ * rolls it back after confirmation. Progress is recorded on the StatefulSet.
  */
 import { EnsembleError, wrongValue } from "../../base/index.ts";
 import { STATEFUL_SET, type ClusterFlags, type KubeObject } from "../../kube/index.ts";
@@ -55,10 +55,10 @@ export async function runAdoptSet(
   const set = await cluster.get(STATEFUL_SET, names.set);
   const begun = readMove(set);
   if (begun !== null && (names.name ?? begun.name) !== begun.name) {
-    throw wrongValue("--name", names.name ?? "", `'${begun.name}', with which the move began`);
+    throw wrongValue("--name", names.name ?? "", `'${begun.name}', with which the migration began`);
   }
   if (goal === "Cancelled" && begun === null) {
-    output.result({ phase: goal }, () => [`No move of ${names.set} is under way`]);
+    output.result({ phase: goal }, () => [`No migration of ${names.set} is in progress`]);
     return;
   }
   const { move, findings } = await plan(cluster, set, names.name, { ...flags, goal });
@@ -93,10 +93,10 @@ export async function runAdoptSet(
 }
 
 const STATE: Readonly<Record<Move["stage"], string>> = {
-  Joining: "\nThe move has begun. Continue with --apply, or undo it with --cancel.",
-  TakingOver: "\nThe move is past the step without return. Complete it with --apply.",
-  Cancelling: "\nThe move is being undone. Complete that with --cancel.",
-  Done: "\nThe move is complete.",
+  Joining: "\nThe migration has started. Continue with --apply, or undo it with --cancel.",
+  TakingOver: "\nThe migration is past the point of no return. Complete it with --apply.",
+  Cancelling: "\nThe migration is being rolled back. Complete that with --cancel.",
+  Done: "\nThe migration is complete.",
 };
 
 function goalOf({ apply, cancel, joinOnly, yes }: MoveFlags, { stdin }: CommandDeps): Goal | null {
@@ -105,7 +105,7 @@ function goalOf({ apply, cancel, joinOnly, yes }: MoveFlags, { stdin }: CommandD
     throw new EnsembleError("usage", "--join-only works only with --apply");
   }
   if (yes !== true && stdin.isTTY !== true) {
-    const problem = "This changes the StatefulSet, and there is no terminal to ask at";
+    const problem = "This changes the StatefulSet, and there is no terminal for confirmation";
     throw new EnsembleError("usage", `${problem}: add --yes`);
   }
   if (cancel === true) return "Cancelled";
@@ -131,7 +131,7 @@ async function plan(
 function formatSteps({ setUp }: Move, steps: readonly DescribedStep[]): string[] {
   const lines = steps.flatMap(({ change, wayBack }, index) => [
     `  ${index + 1}. ${change}`,
-    `     Back: ${wayBack}`,
+    `     Rollback: ${wayBack}`,
   ]);
   return ["", `The plan for ${setUp}:`, ...lines].map(escapeLine);
 }

@@ -80,7 +80,7 @@ async function readOldServers(
   if (stranger !== undefined) {
     throw new EnsembleError(
       "usage",
-      `${stranger.name} is a server of another ensemble: leave it out`,
+      `${stranger.name} belongs to another ensemble: remove it from the list`,
     );
   }
   const answers = await Promise.all(
@@ -118,7 +118,7 @@ function readPorts(text: string | undefined): number[] {
   throw wrongValue(
     "--admin-port",
     text ?? "",
-    "a port, or one for each server with commas between",
+    "a port, or a comma-separated list with one per server",
   );
 }
 
@@ -132,10 +132,10 @@ function withAdmin(member: Member, port: number | undefined): Member {
 async function explainSilence(members: readonly Member[]): Promise<EnsembleError> {
   const lines = members.map(async ({ name, address }) => {
     const answer = address === null ? null : await askServer(address);
-    const reason = answer?.ok === false ? answer.message : "it runs, but has no quorum";
+    const reason = answer?.ok === false ? answer.message : "running, but has no quorum";
     return escapeLine(`  ${name}: ${reason}`);
   });
-  const problem = "No server serves without TLS, and an import needs that";
+  const problem = "No server is serving on a plaintext port, which an import requires";
   return new EnsembleError("notServing", [problem, ...(await Promise.all(lines))].join("\n"));
 }
 

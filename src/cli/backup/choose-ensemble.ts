@@ -1,4 +1,4 @@
-/** Chooses among the histories that an archive holds, and never in silence. */
+/** Selects one of an archive's histories. An ambiguous choice is always reported. */
 import {
   BackupError,
   familyOf,
@@ -18,9 +18,9 @@ import { describeMoment, momentOf } from "./moment-text.ts";
 type Remarks = Pick<Output, "remark">;
 
 interface Choice {
-  /** Lets the moment decide among the histories of one ensemble, if none is named. */
+  /** If no history is named, the recovery target selects among those of one ensemble. */
   readonly target?: WantedMoment;
-  /** Whether to refuse a name under which several histories were begun. @default false */
+  /** Whether to reject a name that several histories share. @default false */
   readonly isStrict?: boolean;
 }
 
@@ -70,13 +70,13 @@ async function listAll(store: ArchiveStore, output: Remarks): Promise<readonly s
   const folders = await store.listFolders();
   const isInside =
     folders.includes("base") || store.title.replace(/\/$/u, "").endsWith("/version-2");
-  const hint = isInside ? ": expected the folder above it" : "";
+  const hint = isInside ? ": use its parent directory" : "";
   throw new BackupError("not-found", `'${store.title}' has no backup${hint}`);
 }
 
 async function askForChoice(store: ArchiveStore, names: readonly string[]): Promise<BackupError> {
   const found = `'${store.title}' has backups of ${names.join(", ")}`;
-  const lines = [`${found}: expected one of them as --ensemble`];
+  const lines = [`${found}: select one with --ensemble`];
   for (const name of names) {
     const text = await describeHistory(store, folderOf(name)).catch((error: unknown) => {
       return messageOf(error);
@@ -90,7 +90,7 @@ async function describeHistory(store: ArchiveStore, name: string): Promise<strin
   const archive = await openArchive(store, name);
   const ranges = findRanges(archive);
   const ends = [ranges[0]?.from, ranges.at(-1)?.to].filter((end) => end !== undefined);
-  const span = ends.map((end) => describeMoment(momentOf(end))).join(" to ") || "no moment";
+  const span = ends.map((end) => describeMoment(momentOf(end))).join(" to ") || "no recovery point";
   const members = archive.bases.at(-1)?.lineage?.origin.members ?? [];
   return `${span}${members.length === 0 ? "" : `, from ${members.join(", ")}`}`;
 }

@@ -31,7 +31,7 @@ const ONE_OPTION = ["--ensemble <name>", "only this history, instead of all"] as
 
 const NAMESPACE_OPTION = [
   "--namespace <name>",
-  "name the histories of this namespace first",
+  "list this namespace's histories first",
   "default",
 ] as const;
 
@@ -39,9 +39,9 @@ const NAMESPACE_OPTION = [
 export function registerBackup(program: Command, deps: CommandDeps): void {
   const backup = program
     .command("backup")
-    .description("back up a running ensemble, also an Apache ZooKeeper one")
+    .description("back up a running Ensemble or Apache ZooKeeper ensemble")
     .helpGroup("Backup:");
-  addExamples(backup, ["backup archive /backups -s zk1:2181", "Keep every moment from now on"]);
+  addExamples(backup, ["backup archive /backups -s zk1:2181", "Start continuous archiving"]);
   registerFollowing(backup, deps);
   registerReading(backup, deps);
   registerUpkeep(backup, deps);
@@ -68,20 +68,24 @@ function registerFollowing(backup: Command, deps: CommandDeps): void {
         .addOption(serverOption("host:port,host:port of members"))
         .option("--name <name>", "name in the archive, for servers without an ensemble id", UNNAMED)
         .option("--id <id>", "server id for a quorum port (default: a free one)")
-        .option("--observer-port <port>", "the members' observerMasterPort: follow a follower"),
+        .option("--observer-port <port>", "the members' observerMasterPort, to use a follower"),
     );
-  const create = following("create", "write a base: all data of one moment")
-    .option("--report <file>", "write what was archived into this file, as JSON")
-    .option("--wait <duration>", "try again for so long while no server lets it follow", "0s")
+  const create = following("create", "take a base backup")
+    .option("--report <file>", "write a JSON report to this file")
+    .option("--wait <duration>", "how long to retry while no server accepts the connection", "0s")
     .action(async (archive: string, flags: CreateFlags) => {
       const { runCreate } = await import("./run-archive.ts");
       await runCreate(archive, flags, deps);
     });
   addExamples(addAccessOptions(create), ["backup create /backups -s zk1:2181", "Back up once"]);
-  const archiving = following("archive", "follow the ensemble and keep every moment, until stopped")
-    .option("--schedule <cron>", "when to check the archive and make a base, such as '30 2 * * *'")
+  const archiving = following("archive", "archive continuously for point-in-time recovery")
+    .option("--schedule <cron>", "restore test and base backup schedule, such as '30 2 * * *'")
     .option("--time-zone <name>", "time zone of the schedule", "UTC")
-    .option("--base-after <count>", "make a base also after so many transactions", "10000000")
+    .option(
+      "--base-after <count>",
+      "also take a base backup every <count> transactions",
+      "10000000",
+    )
     .option("--health-port <port>", "port of /healthz, /readyz, /metrics and /status")
     .action(async (archive: string, flags: ArchiveFlags) => {
       const { runArchive } = await import("./run-archive.ts");
@@ -89,20 +93,20 @@ function registerFollowing(backup: Command, deps: CommandDeps): void {
     });
   addExamples(addAccessOptions(withIdentity(addRetentionOptions(archiving))), [
     "backup archive s3://backups/zk -s zk1:2181 --schedule '30 2 * * *' --keep 7d",
-    "Keep every moment of a week, and test the archive each night",
+    "Keep a 7-day recovery window, with a nightly restore test",
   ]);
 }
 
 /** Adds the commands that only read an archive. */
 function registerReading(backup: Command, deps: CommandDeps): void {
-  const list = onArchive(backup, "list", "print the moments that can be restored").action(
+  const list = onArchive(backup, "list", "list the recoverable time ranges").action(
     async (archive: string, flags: HistoriesFlags) => {
       const { runList } = await import("./run-list.ts");
       await runList(archive, flags, new Output(flags, deps));
     },
   );
-  addExamples(list, ["backup list /backups", "How far back does the archive reach?"]);
-  const verify = onArchive(backup, "verify", "restore everything in memory, to find damage").action(
+  addExamples(list, ["backup list /backups", "Show the recovery window"]);
+  const verify = onArchive(backup, "verify", "detect corruption by restoring in memory").action(
     async (archive: string, flags: HistoriesFlags) => {
       const { runVerify } = await import("./run-list.ts");
       await runVerify(archive, flags, new Output(flags, deps));
@@ -119,36 +123,40 @@ function registerReading(backup: Command, deps: CommandDeps): void {
     });
   addExamples(addFilterOptions(withIdentity(log), deps.clock), [
     "backup log /backups --path /app/config --type setData --since 1d --data",
-    "Who has changed this node today, and to what?",
+    "Show the last day's writes to a znode",
   ]);
 }
 
 /** Adds the commands that change an archive. */
 function registerUpkeep(backup: Command, deps: CommandDeps): void {
-  const drill = onArchive(backup, "drill", "restore the newest moment, and keep it as a new base");
+  const drill = onArchive(backup, "drill", "run a restore test and save a new base backup");
   withRecipient(withIdentity(drill)).action(async (archive: string, flags: HistoriesFlags) => {
     const { runDrill } = await import("./run-upkeep.ts");
     await runDrill(archive, flags, deps);
   });
-  addExamples(drill, ["backup drill /backups", "Test the archive, and shorten the next restore"]);
-  const prune = onArchive(backup, "prune", "remove the moments that need not be kept")
-    .option("--grace <duration>", "how long a restore may still read what can go", "1h")
+  addExamples(drill, ["backup drill /backups", "Test the archive and speed up the next restore"]);
+  const prune = onArchive(backup, "prune", "delete backups outside the retention policy")
+    .option(
+      "--grace <duration>",
+      "delay before deletion, so that running restores can finish",
+      "1h",
+    )
     .action(async (archive: string, flags: PruneFlags) => {
       const { runPrune } = await import("./run-upkeep.ts");
       await runPrune(archive, flags, deps);
     });
   addExamples(addRetentionOptions(prune), [
     "backup prune /backups --keep 7d --keep-monthly 12",
-    "Keep every moment of a week, and one base a month for a year",
+    "Keep a 7-day recovery window and 12 monthly base backups",
   ]);
 }
 
-/** Adds the commands that serve a moment until they are stopped. */
+/** Adds the commands that serve a point in time until they are stopped. */
 function registerServing(backup: Command, deps: CommandDeps): void {
-  const serve = onArchive(backup, "serve", "let ZooKeeper clients read an archived moment")
+  const serve = onArchive(backup, "serve", "serve a point in time to clients, read-only")
     .option("--host <address>", "address to listen on", "127.0.0.1")
     .option("--port <port>", "port to listen on; 0 takes any free one", "0")
-    .option("--config <file>", "take the certificates, logins and superusers of a server's zoo.cfg")
+    .option("--config <file>", "use the TLS, authentication and superuser settings of a zoo.cfg")
     .option(
       "-D <name=value>",
       "a system property for that file, like SERVER_JVMFLAGS and JVMFLAGS",
@@ -160,17 +168,17 @@ function registerServing(backup: Command, deps: CommandDeps): void {
     });
   addExamples(addMomentOptions(serve), [
     "backup serve /backups --time 2026-12-18T14:00Z --port 2199",
-    "Look at the past with any client",
+    "Browse past data with any ZooKeeper client",
   ]);
   const offer = backup
     .command("offer", { hidden: true })
     .description("offer restored data to members of an Ensemble (started by the operator)")
     .argument("<archive>", ARCHIVE)
-    .argument("<folder>", "folder for the data while the command runs")
+    .argument("<dir>", "temporary directory for the restored data")
     .requiredOption("--token <token>", "the data is at http://<host>:<port>/<token>/")
     .option("--port <port>", "port to listen on", "8080")
     .option("--last-zxid <zxid>", "last transaction of the ensemble that the data replaces")
-    .option("--report <file>", "write into this file why the moment can never be restored")
+    .option("--report <file>", "write the cause of a permanent failure to this file")
     .option(...NAMESPACE_OPTION)
     .action(async (archive: string, folder: string, flags: OfferFlags) => {
       const { runOffer } = await import("./run-offer.ts");
@@ -178,7 +186,7 @@ function registerServing(backup: Command, deps: CommandDeps): void {
     });
   addExamples(addMomentOptions(offer), [
     "backup offer /archive /work --token 3f5477a6",
-    "Offer the newest moment",
+    "Offer the latest state",
   ]);
 }
 
@@ -205,5 +213,5 @@ function registerKeygen(backup: Command, deps: CommandDeps): void {
       const { runKeygen } = await import("./run-keygen.ts");
       await runKeygen(file, new Output(flags, deps));
     });
-  addExamples(keygen, ["backup keygen backup.key > backup.pub", "Make keys for --recipient"]);
+  addExamples(keygen, ["backup keygen backup.key > backup.pub", "Generate keys for --recipient"]);
 }

@@ -4,10 +4,10 @@ import { formatHex } from "../../wire/index.ts";
 
 const failures = {
   archive: "Not archiving",
-  drill: "The drill failed",
-  base: "No new base, trying again later",
+  drill: "Restore test failed",
+  base: "Base backup failed, retrying later",
   prune: "Cannot prune",
-  status: "Cannot read the archive, trying again",
+  status: "Cannot read the archive, retrying",
 } as const;
 
 /** Returns null for an event that is not worth a line. */
@@ -17,7 +17,7 @@ export function describeArchiverEvent(event: ArchiverEvent | UpkeepEvent): strin
     case "drilled": {
       const { exactFrom, timeMs, nodeCount } = event.manifest;
       const moment = `${formatHex(exactFrom)} (${new Date(timeMs).toISOString()})`;
-      const what = event.kind === "base" ? "Base" : "Good drill";
+      const what = event.kind === "base" ? "Base backup" : "Successful restore test";
       return `${what} of ${event.ensemble}: ${nodeCount} nodes at ${moment}`;
     }
     case "following": {
@@ -25,7 +25,7 @@ export function describeArchiverEvent(event: ArchiverEvent | UpkeepEvent): strin
       return `Archiving ${event.ensemble} from ${from} on`;
     }
     case "lost":
-      return `Not archiving, trying again: ${event.reason}`;
+      return `Not archiving, retrying: ${event.reason}`;
     case "notice":
       return event.message;
     case "pruned": {

@@ -1,4 +1,4 @@
-/** A moment of a history, as results contain and print it. */
+/** Formats recovery points for command output. */
 import type { Moment } from "../../backup/index.ts";
 import { formatHex } from "../../wire/index.ts";
 import { timeText } from "../shared/history/format-txn.ts";

@@ -3,7 +3,7 @@ import { openStore } from "../../backup/index.ts";
 import type { ArchiveStore, StoreKeys, StoreWaiting } from "../../backup/index.ts";
 import type { Output } from "../shared/output/output.ts";
 
-/** For a program that stays, reports a failure and tries again by itself, in ms. */
+/** Retry timeout for long-running programs, which report failures and retry on their own. */
 export const SHORT_PATIENCE_MS = 3000;
 
 /** Returns a store that tells the user when it waits. */

@@ -1,4 +1,4 @@
-/** Reads the options that say what stays in an archive. */
+/** Parses the retention policy options. */
 import { folderOf, type Retention } from "../../backup/index.ts";
 import { EnsembleError } from "../../base/index.ts";
 import { readCount, readDuration } from "../shared/option-values.ts";

@@ -12,7 +12,7 @@ export interface SourceFlags extends DiallerFlags {
   readonly observerPort?: string;
 }
 
-/** A leader has one learner with an id. With `--id`, a second connection adds this number. */
+/** Learner ids must be unique, so with `--id` a second connection adds this offset. */
 const SECOND_SID_OFFSET = 100n;
 
 /** @throws BackupError `usage`, EnsembleError or ConfigError for a wrong option. */
@@ -24,7 +24,7 @@ export async function readSource(
 ): Promise<EnsembleSource> {
   const { env } = deps;
   const { server, id, observerPort } = flags;
-  // Wrong options end the command here. Each connection reads the files again, as they may change.
+  // Fail early on invalid options. Each connection rereads the files, as they may change.
   readAccess(flags, env);
   if (id !== undefined && !/^[1-9]\d{0,14}$/u.test(id)) {
     throw new BackupError("usage", `--id is '${id}': expected a whole number from 1`);

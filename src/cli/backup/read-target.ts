@@ -1,4 +1,4 @@
-/** Reads the options that choose a moment of a history. */
+/** Parses the recovery target options. */
 import type { WantedMoment } from "../../backup/index.ts";
 import { EnsembleError, type Clock } from "../../base/index.ts";
 import type { HistoryFlags } from "../shared/history/open-history.ts";

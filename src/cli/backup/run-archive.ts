@@ -63,7 +63,7 @@ export async function runCreate(
   for (const notice of notices) output.remark(`warning: ${notice}`);
   const { exactFrom: zxid, timeMs, nodeCount } = manifest;
   const base = { ensemble, ...momentOf({ zxid, timeMs }), nodeCount };
-  // Not written aside: the file may be a mount of its own, as in a pod.
+  // No write-and-rename: the file may be a mount point, as in a pod.
   if (flags.report !== undefined) await writeFile(flags.report, `${formatJsonLine(base)}\n`);
   output.result(base, () => [describeArchiverEvent({ kind: "base", ensemble, manifest }) ?? ""]);
 }
@@ -82,7 +82,7 @@ export async function runArchive(
       message,
     ]);
   };
-  // An archiver reports a store that is away at once, and keeps the transactions for the next try.
+  // The archiver reports an unreachable store at once, and buffers transactions for the retry.
   const cutOff = new AbortController();
   const waiting = { patienceMs: SHORT_PATIENCE_MS, signal: cutOff.signal, onWait: () => undefined };
   const options = await readOptions(archive, flags, deps, { output, ...waiting });
@@ -118,7 +118,10 @@ export async function runArchive(
   if (server !== null) tell("listening", `Status: http://127.0.0.1:${server.port}/status`);
   if (schedule === undefined && retention !== null) {
     const hours = Math.round(findDrillPause(retention) / 3_600_000);
-    tell("notice", `Without --schedule, a new base is due every ${hours} h, and frees the old`);
+    tell(
+      "notice",
+      `Without --schedule, a base backup runs every ${hours} h so that old ones expire`,
+    );
   }
   const stop = new AbortController();
   onStopSignal(() => {

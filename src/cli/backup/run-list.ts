@@ -41,10 +41,10 @@ export async function runList(
     }
     for (const problem of findProblems(reader.archive)) output.remark(`warning: ${problem}`);
   }
-  if (count === 0) throw new BackupError("damaged", `'${store.title}' has no moment to restore`);
+  if (count === 0) throw new BackupError("damaged", `'${store.title}' has no recovery point`);
 }
 
-/** @throws BackupError that names all that is damaged or missing. */
+/** @throws BackupError that names all that is corrupt or missing. */
 export async function runVerify(
   archive: string,
   flags: HistoriesFlags,
@@ -65,7 +65,7 @@ export async function runVerify(
       for (const problem of found) problems.push(problem);
       const unfinished = (await listUnfinished(store, ensemble)).map(({ manifest }) => manifest);
       for (const name of new Set(unfinished)) {
-        output.remark(`warning: '${name}' is missing: that base is unfinished, or has lost it`);
+        output.remark(`warning: '${name}' is missing: the base backup is unfinished or corrupt`);
       }
     }
   });

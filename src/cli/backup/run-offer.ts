@@ -1,6 +1,6 @@
 /**
- * `ensemble backup offer`: restores a moment into a folder of its own, and offers it to the members
- * of an ensemble until it is stopped. The operator runs this command.
+ * `ensemble backup offer`: restores into a temporary directory, and serves the result to the
+ * ensemble's members until stopped. The operator runs this command.
  */
 import { mkdtemp, rm } from "node:fs/promises";
 import path from "node:path";
@@ -52,7 +52,7 @@ export async function runOffer(
     }
     throw error;
   };
-  // The operator names an ensemble, and nobody reads a warning before the data is replaced.
+  // Reject an ambiguous name: under the operator, nobody sees a warning before data is replaced.
   const choice = chooseEnsemble(store, flags.ensemble, output, {
     isStrict: target.kind !== "zxid",
   });
@@ -63,7 +63,7 @@ export async function runOffer(
     const logger = printingLogger(output);
     const { clock } = deps;
     const readOnce = () => readForRestore(store, ensemble, target);
-    const onWait = () => output.remark("The archive has not reached this moment yet");
+    const onWait = () => output.remark("The archive has not reached the recovery target yet");
     let footprintBytes = 0;
     const read = async (): ReturnType<typeof readForRestore> => {
       const input = await awaitMoment(

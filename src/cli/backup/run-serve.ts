@@ -1,4 +1,4 @@
-/** `ensemble backup serve`: a moment of the past as a server that clients can read. */
+/** `ensemble backup serve`: serves a point in time to clients, read-only. */
 import { forgetMembers, readMoment } from "../../backup/index.ts";
 import { EnsembleError } from "../../base/index.ts";
 import { readLaunch, loadFile, type ServerConfig } from "../../config/index.ts";
@@ -55,7 +55,7 @@ export async function runServe(
     (served) => [
       `Serving ${ensemble} of ${describeMoment(served)} at ${host}:${served.port}`,
       ...(served.tls === "off" ? [] : [`TLS is ${served.tls} at this port`]),
-      "Clients can read, and writes are refused. Press Ctrl-C to stop",
+      "The server is read-only. Press Ctrl-C to stop",
     ],
   );
   await stopped.promise;

@@ -42,14 +42,14 @@ export async function runPrune(
   const retention = readRetention(flags);
   if (retention === null) {
     const expected = "expected --keep, --keep-daily, --keep-weekly or --keep-monthly";
-    throw new BackupError("usage", `Nothing says what to keep: ${expected}`);
+    throw new BackupError("usage", `No retention policy given: ${expected}`);
   }
   const graceMs = readDuration("--grace", flags.grace);
   const store = await openArchiveStore(archive, {}, output);
   await forEachHistory(store, flags, output, async (ensemble) => {
     const options = { nowMs: deps.clock.wallMs(), retention, graceMs };
     const { removedCount, waitingCount, warnings } = await prune(store, ensemble, options);
-    const later = waitingCount === 0 ? "" : `, ${waitingCount} can go from ${flags.grace} on`;
+    const later = waitingCount === 0 ? "" : `, ${waitingCount} removable after ${flags.grace}`;
     output.result({ ensemble, removedCount, waitingCount, graceMs }, () => [
       `${ensemble}: ${removedCount} objects removed${later}`,
     ]);

@@ -1,4 +1,4 @@
-/** Shows how far a command has come with an archive. */
+/** Reports the progress of archive reads and writes. */
 import { ObservedStore, type ArchiveStore, type StoreTraffic } from "../../backup/index.ts";
 import { formatBytes, formatCount } from "../../base/index.ts";
 import type { Output } from "../shared/output/output.ts";

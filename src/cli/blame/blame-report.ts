@@ -11,7 +11,7 @@ export interface BlameReport {
   readonly path: string;
   /** The first and the last transaction that were read; null if there is none. */
   readonly searched: { readonly from: ShownMoment; readonly to: ShownMoment } | null;
-  /** A sentence for each part of the history that could not be read. */
+  /** A message for each part of the history that could not be read. */
   readonly gaps: readonly string[];
   readonly deletionCount: number;
   readonly deletions: readonly ShownDeletion[];
@@ -63,7 +63,7 @@ const causes: Readonly<Record<Cause, string>> = {
   request: "by a client",
   sessionClosed: "because a client closed its session",
   sessionExpired: "because a session expired",
-  nodeExpired: "by the servers: an empty container, or the end of a TTL",
+  nodeExpired: "by the servers: an empty container, or an expired TTL",
 };
 
 export function formatBlame(report: BlameReport, context: BlameContext, paint: Paint): string[] {
@@ -137,15 +137,15 @@ function describeWho({ id, server, ephemerals }: ShownSession): string[] {
   const owned = ephemerals.map((path) => `'${path}'`).join(", ");
   return [
     ...(ephemerals.length === 0 ? [] : [`The session owned ${owned}.`]),
-    `Transactions have no user and no address. With audit.enable=true, server ${server} has both:`,
+    `Transactions record no user or address. With audit.enable=true, server ${server} has both:`,
     `grep session=${formatHex(id)} zookeeper_audit.log*`,
   ];
 }
 
 function describeUndo({ undo, partOf, ...own }: ShownDeletion): string[] {
   const { nodeCount, ephemeralCount } = partOf ?? own;
-  if (undo !== null) return [undo, "Add -s with your servers, and --dry-run to look first."];
-  if (ephemeralCount === nodeCount) return ["Only a client can create ephemeral nodes again."];
+  if (undo !== null) return [undo, "Add -s with your servers, and --dry-run to preview."];
+  if (ephemeralCount === nodeCount) return ["Only a client can recreate ephemeral znodes."];
   return ["This history has no copy of the data from before the deletion."];
 }
 

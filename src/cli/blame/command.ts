@@ -13,11 +13,11 @@ const LIMIT_DEFAULT = 3;
 export function registerBlame(program: Command, deps: CommandDeps): void {
   const command = program
     .command("blame")
-    .description("find out who deleted a node, and how to bring it back")
-    .helpGroup("Look:")
-    .argument("<archive>", "archive of 'ensemble backup'; or the dataDir of a server")
-    .addArgument(new Argument("<path>", "the node; those below it count too").argParser(parsePath))
-    .option("--limit <count>", "the most deletions to print", parseLimit, LIMIT_DEFAULT)
+    .description("find out who deleted a znode, and how to recover it")
+    .helpGroup("Inspect:")
+    .argument("<archive>", "backup archive, or a server's dataDir")
+    .addArgument(new Argument("<path>", "root of the subtree to search").argParser(parsePath))
+    .option("--limit <count>", "maximum number of deletions to print", parseLimit, LIMIT_DEFAULT)
     .option(...ENSEMBLE_OPTION)
     .action(async (archive: string, path: string, flags: BlameFlags) => {
       const { runBlame } = await import("./run.ts");
@@ -26,7 +26,7 @@ export function registerBlame(program: Command, deps: CommandDeps): void {
   addOriginOptions(addOutputOptions(addServerFileOptions(withIdentity(command))), deps.clock);
   addExamples(
     command,
-    ["blame /backups /kafka/brokers", "Who deleted this node, or nodes below it?"],
+    ["blame /backups /kafka/brokers", "Find who deleted znodes in this subtree"],
     ["blame /var/lib/zookeeper / --since 2h", "The largest recent deletions, from a server's logs"],
   );
 }

@@ -11,12 +11,15 @@ import type { ChangesFlags } from "./run.ts";
 export function registerChanges(program: Command, deps: CommandDeps): void {
   const command = program
     .command("changes")
-    .description("print every transaction below a path, once and in order, until it is stopped")
+    .description("stream a subtree's transactions, exactly once and in order")
     .helpGroup("Data:")
-    .addArgument(new Argument("<path>", "the node; those below it count too").argParser(parsePath))
-    .option("--after <zxid>", "go on after this transaction (default: begin with a snapshot)")
-    .option("--history <id>", "the history that came with that zxid; another one is refused")
-    .option("--progress <duration>", "print the newest zxid this often while the path is quiet")
+    .addArgument(new Argument("<path>", "root of the subtree to follow").argParser(parsePath))
+    .option("--after <zxid>", "resume after this transaction (default: start with a snapshot)")
+    .option("--history <id>", "history id reported with that zxid; a mismatch is rejected")
+    .option(
+      "--progress <duration>",
+      "print the latest zxid at this interval while the path is idle",
+    )
     .action(async (path: string, flags: ChangesFlags) => {
       const { runChanges } = await import("./run.ts");
       await runChanges(path, flags, deps);
@@ -24,6 +27,6 @@ export function registerChanges(program: Command, deps: CommandDeps): void {
   addExamples(
     addServerOptions(addOutputOptions(command)),
     ["changes /app", "Print the subtree, and then each change"],
-    ["changes /app --after 0x100000015 --json", "Go on where a program has stopped"],
+    ["changes /app --after 0x100000015 --json", "Resume from a saved position"],
   );
 }

@@ -28,7 +28,7 @@ export async function runChanges(
     history,
     progressMs: progress === undefined ? undefined : readDuration("--progress", progress),
   };
-  if (options.progressMs === 0) throw new EnsembleError("usage", "--progress: expected above 0");
+  if (options.progressMs === 0) throw new EnsembleError("usage", "--progress: must be positive");
   const output = new Output(flags, deps);
   const client = await connectByFlags(flags, deps.env, { renewSession: true });
   const forget = client.onState((state) => {

@@ -13,7 +13,7 @@ const SHELLS = ["bash", "zsh", "fish"] as const;
 export function registerCompletion(program: Command, deps: CommandDeps): void {
   const command = program
     .command("completion")
-    .description("print a script that makes Tab complete commands, options and nodes")
+    .description("print a shell completion script for commands, options and znodes")
     .addArgument(new Argument("<shell>", "your shell").choices(SHELLS))
     .action(async (shell: (typeof SHELLS)[number]) => {
       const { completionScripts } = await import("./scripts.ts");

@@ -61,7 +61,7 @@ end
 complete -c ensemble -f -a '(__ensemble_complete)'
 `;
 
-/** The texts above have `@{` for the shells' `${`, which JavaScript would take for its own. */
+/** The templates use `@{` in place of the shells' `${`, which JavaScript would interpolate. */
 export const completionScripts = {
   bash: BASH.replaceAll("@{", "$${"),
   zsh: ZSH.replaceAll("@{", "$${"),

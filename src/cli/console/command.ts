@@ -13,23 +13,23 @@ import { addConsoleOptions, type ConsoleDeps, type ConsoleFlags } from "./consol
 export function registerConsole(program: Command, deps: ConsoleDeps): void {
   const command = program
     .command("console")
-    .helpGroup("Look:")
-    .summary("show an ensemble in the browser")
+    .helpGroup("Inspect:")
+    .summary("run the web console")
     .description(
-      "Show an ensemble in the browser, also an Apache ZooKeeper one, until Ctrl-C.\n" +
-        "Open the address that it prints: it has the token for the login.",
+      "Run the web console for an Ensemble or Apache ZooKeeper ensemble, until Ctrl-C.\n" +
+        "Open the printed URL, which includes the login token.",
     );
   addConsoleOptions(command)
     .option("--host <address>", "the address to listen on", "127.0.0.1")
     .option(
       "--public-url <url>",
-      "an address under which a proxy or a DNS name offers the console; repeat it for several",
+      "external URL of the console, behind a proxy or DNS name; repeatable",
       (url: string, urls: string[] | undefined) => [...(urls ?? []), url],
     )
     .option("--login-token-file <file>", "a file with the token (default: a new one at each start)")
     .option("--user <name>", "the name for the audit log (default: your login name)")
-    .addOption(new Option("--for-up", "take orders from 'ensemble up'").hideHelp())
-    .option("--admin-port <port>", "the servers' admin port; Ensemble's servers report it");
+    .addOption(new Option("--for-up", "run under the control of 'ensemble up'").hideHelp())
+    .option("--admin-port <port>", "the servers' admin port (auto-detected for Ensemble)");
   addArchiveOptions(command);
   addServerOptions(command, { timeoutMs: 2000, sessionTimeoutMs: 10_000 }).action(
     async (flags: ConsoleFlags) => {
@@ -50,8 +50,8 @@ export function registerConsole(program: Command, deps: ConsoleDeps): void {
   addKubernetesOptions(command);
   addExamples(
     command,
-    ["console -s zk1:2181", "Look at an ensemble, and edit its nodes"],
-    ["console -s zk1:2181 --read-only", "Only look"],
+    ["console -s zk1:2181", "Browse an ensemble and edit its znodes"],
+    ["console -s zk1:2181 --read-only", "Browse without write access"],
     ["console -s zk1:2181 --archive /backups", "Also restore from an archive"],
   );
 }
@@ -60,7 +60,7 @@ function addArchiveOptions(command: Command): void {
   command
     .optionsGroup("Backups:")
     .option("--archive <archive>", `the archive to show and to restore from: ${ARCHIVE}`)
-    .option("--ensemble <name>", "which ensemble of the archive (default: the running one)");
+    .option("--ensemble <name>", "history to use in the archive (default: the running one)");
   withQuorumAccess(withRecipient(withIdentity(command))).optionsGroup("");
 }
 
@@ -73,7 +73,7 @@ function addKubernetesOptions(command: Command): void {
     .optionsGroup("Kubernetes:")
     .addOption(kubernetes.conflicts(names.filter((name) => !shared.includes(name))))
     .addOption(
-      new Option("--namespace <name>", "show only this namespace; repeat it for several")
+      new Option("--namespace <name>", "show only this namespace; repeatable")
         .argParser((name: string, before: string[] | undefined) => [...(before ?? []), name])
         .implies({ kubernetes: true }),
     );

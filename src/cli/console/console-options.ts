@@ -37,6 +37,6 @@ export interface ConsoleDeps extends CommandDeps, Pick<ServeDeps, "createLogger"
 export function addConsoleOptions(command: Command): Command {
   return command
     .option("--port <port>", `the console's port (default: ${CONSOLE_PORT}, or any free one)`)
-    .option("--read-only", "refuse every change")
-    .option("--no-values", "show only the names of nodes, and refuse every change");
+    .option("--read-only", "reject all changes")
+    .option("--no-values", "hide znode data and reject all changes");
 }

@@ -1,4 +1,4 @@
-/** The console that `ensemble up` starts. It follows the orders on its standard input. */
+/** The console that `ensemble up` starts and controls through standard input. */
 import { once } from "node:events";
 import { createInterface } from "node:readline";
 import { setTimeout as delay } from "node:timers/promises";
@@ -12,7 +12,7 @@ import { targetByFlags } from "../shared/access/member-flags.ts";
 import type { ConsoleDeps, ConsoleFlags } from "./console-options.ts";
 import { serveEnsemble } from "./serve-ensemble.ts";
 
-/** Without `ensemble up` the members stop too, so a change or a session may never end. */
+/** Shutdown timeout. The members exit with `ensemble up`, so pending requests may hang. */
 const ORPHAN_MS_MAX = 2000;
 
 export async function runConsoleForUp(flags: ConsoleFlags, deps: ConsoleDeps): Promise<void> {
@@ -51,13 +51,13 @@ export async function runConsoleForUp(flags: ConsoleFlags, deps: ConsoleDeps): P
     },
   ).catch((cause: unknown) => {
     if (!(cause instanceof EnsembleError) || errnoOf(cause.cause) !== "EADDRINUSE") throw cause;
-    const message = `another program uses port ${String(port)}; choose one with --console-port`;
+    const message = `port ${String(port)} is in use; choose another with --console-port`;
     throw new EnsembleError("refused", message, { cause });
   });
   await Promise.race([serving, ended.then(() => delay(ORPHAN_MS_MAX))]);
 }
 
-/** The members of the last orders. Logins in the environment are meant for other ensembles. */
+/** The latest member list. Ignores credentials in the environment, meant for other ensembles. */
 class Members implements AskedEnsemble {
   readonly #deps: Pick<ConsoleDeps, "env" | "clock">;
   #flags: ConsoleFlags;

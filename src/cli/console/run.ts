@@ -27,7 +27,7 @@ export async function runConsole(flags: ConsoleFlags, deps: ConsoleDeps): Promis
       return connectByFlags({ ...flags, server: await allServers(flags.server, target) }, deps.env);
     },
   });
-  // While the named server runs, it can tell who the others are.
+  // Discover the other members now, while the seed server is still up.
   void target.find();
   await serveEnsemble(
     { ensemble, caller: { name: flags.user ?? loginName(), lacks: {} } },
@@ -36,7 +36,7 @@ export async function runConsole(flags: ConsoleFlags, deps: ConsoleDeps): Promis
   );
 }
 
-/** Returns the connection string with all members, so that the named one may fail. */
+/** Returns a connection string with all members, to survive the loss of the seed server. */
 async function allServers(given: string, target: AskedEnsemble): Promise<string> {
   const { servers, chroot } = parseConnectString(given);
   const { members } = await target.find();
@@ -56,7 +56,7 @@ async function openBackups(
     const given = ensemble ?? quorumTls ?? flags.quorumConfig ?? identity[0] ?? recipient[0];
     if (given === undefined) return {};
     const options = "--ensemble, --identity, --recipient, --quorum-config and --quorum-tls";
-    throw new EnsembleError("usage", `${options} are for backups: expected --archive with them`);
+    throw new EnsembleError("usage", `${options} require --archive`);
   }
   if (await isServerFolder(archive)) {
     throw wrongValue("--archive", archive, "an archive, not the dataDir of a server");

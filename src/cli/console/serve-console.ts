@@ -26,7 +26,7 @@ export async function serveConsole(
   const running = await startConsole({ ...options, port }).catch(async (cause: unknown) => {
     const isTaken = errnoOf(cause) === "EADDRINUSE";
     if (isTaken && flags.port === undefined) return startConsole({ ...options, port: 0 });
-    const reason = isTaken ? "another program uses the port; choose one with --port" : cause;
+    const reason = isTaken ? "the port is in use; choose another with --port" : cause;
     const message = `Cannot listen on port ${port} of ${host}: ${String(reason)}`;
     throw new EnsembleError("refused", message, { cause });
   });
@@ -35,7 +35,7 @@ export async function serveConsole(
   await running.close();
 }
 
-/** Returns the rights that the flags take from every user. */
+/** Returns the permissions that the flags deny to all users. */
 export function lacksByFlags({ readOnly, values }: ServingFlags): Caller["lacks"] {
   const noValues = "This console was started with --no-values";
   if (!values) return { read: noValues, edit: noValues };

@@ -12,14 +12,14 @@ export function registerContainer(program: Command, deps: ContainerDeps): void {
   const command = program
     .command("container")
     .helpGroup("Run:")
-    .description("run one server from the variables of a ZooKeeper image")
+    .description("run one server from a ZooKeeper image's environment variables")
     .addOption(
-      new Option("--like <image>", "whose folders and variables to take; found out if not set")
+      new Option("--like <image>", "image whose paths and variables to use (default: auto-detect)")
         .choices(IMAGE_NAMES)
         .env("ENSEMBLE_LIKE"),
     )
     .addOption(
-      new Option("--root <folder>", "the folder that stands for / in the images' own paths")
+      new Option("--root <dir>", "root directory for the image's paths")
         .env("ENSEMBLE_ROOT")
         .default("/"),
     )
@@ -32,7 +32,7 @@ export function registerContainer(program: Command, deps: ContainerDeps): void {
   addExamples(
     command,
     ["container", "Serve on port 2181, as the image does without arguments"],
-    ["container --health serving", "Ask this container's server, and no other"],
+    ["container --health serving", "Check the health of this container's server"],
   );
   addServeOptions(command).action(async (flags: ContainerFlags) => {
     const { checkHealth, runContainer } = await import("./run.ts");

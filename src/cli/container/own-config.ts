@@ -1,13 +1,13 @@
 /**
- * In the image, `zoo.cfg` stands for the file that the variables make. A command that runs in a new
- * container, beside the volumes of a stopped server, gets that file made first.
+ * In the image, `zoo.cfg` refers to the file generated from environment variables. It is generated
+ * on demand for commands run in a fresh container on a stopped server's volumes.
  */
 import { existsSync } from "node:fs";
 import { basename } from "node:path";
 import type { Command } from "commander";
 import type { Environment } from "../../system/index.ts";
 
-/** The commands that take a server's configuration, and the option if it is no argument. */
+/** Commands that take a server configuration: the option name, or null if positional. */
 const TAKERS: Readonly<Record<string, string | null>> = {
   recover: null,
   rejoin: null,

@@ -1,4 +1,4 @@
-/** Carries out `ensemble container`. */
+/** Runs `ensemble container`. */
 import { existsSync } from "node:fs";
 import { EnsembleError } from "../../base/index.ts";
 import { readLaunch, type ServerConfig } from "../../config/index.ts";
@@ -39,7 +39,7 @@ export async function runContainer(
   );
   const level = (hasLevel ? undefined : prepared.logLevel) ?? flags.logLevel;
   const logger = deps.createLogger({ file: flags.logFile ?? null, level });
-  // Bitnami's chart asks for errors only, but nothing may be dropped without a word.
+  // Bitnami's chart logs only errors, but ignored settings must still be reported.
   const teller = level === "error" ? deps.createLogger({ file: null, level: "warn" }) : logger;
   logger.info("Configuration is ready", { file, like });
   for (const { code, message: warning } of warnings) {
@@ -71,13 +71,13 @@ export async function checkHealth(flags: ContainerFlags, deps: ContainerDeps): P
   }
   const config = deps.loadServerConfig(file, readLaunch(file, deps.env));
   const port = ownPortOf(config);
-  if (port === null) throw new EnsembleError("refused", `'${file}' has no port for clients`);
+  if (port === null) throw new EnsembleError("refused", `'${file}' has no client port`);
   const answer = await askOwnServer(config, port);
   const where = `${port.host}:${port.port}`;
-  if (!answer.ok) throw new EnsembleError("refused", `Cannot ask ${where}: ${answer.message}`);
+  if (!answer.ok) throw new EnsembleError("refused", `Cannot query ${where}: ${answer.message}`);
   const { mode } = answer.value;
   if (mode === null && flags.health === "serving") {
-    throw new EnsembleError("refused", `${where} runs, but does not serve`);
+    throw new EnsembleError("refused", `${where} is running but not serving`);
   }
-  deps.print(`${where} ${mode === null ? "runs, but does not serve" : `serves: ${mode}`}`);
+  deps.print(`${where} ${mode === null ? "is running but not serving" : `is serving: ${mode}`}`);
 }

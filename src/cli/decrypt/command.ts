@@ -9,12 +9,12 @@ import type { DecryptFlags } from "./run.ts";
 export function registerDecrypt(program: Command, deps: CommandDeps): void {
   const command = program
     .command("decrypt")
-    .description("write a plain copy of a server's encrypted files, which ZooKeeper can read")
+    .description("write a decrypted copy of a server's files, readable by ZooKeeper")
     .helpGroup("Backup:")
     .argument("<source>", "dataDir of a stopped server; or one log or snapshot")
     .argument("<target>", "a dataDir without version-2; or a new file")
-    .requiredOption("--key-file <file>", "the keys of the files")
-    .option("--data-log-dir <folder>", "dataLogDir of the source, if it is another folder")
+    .requiredOption("--key-file <file>", "file with the decryption keys")
+    .option("--data-log-dir <dir>", "dataLogDir of the source, if separate")
     .action(async (source: string, target: string, flags: DecryptFlags) => {
       const { runDecrypt } = await import("./run.ts");
       await runDecrypt(source, target, flags, new Output(flags, deps));

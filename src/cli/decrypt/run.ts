@@ -15,7 +15,7 @@ export interface DecryptFlags extends OutputFlags {
 }
 
 const NO_LOG =
-  "There is no log among them. If the server has a dataLogDir, repeat with --data-log-dir";
+  "No transaction log was found. If the server has a dataLogDir, repeat with --data-log-dir";
 
 /** @throws EnsembleError, FileError or StorageError; no file is left in the target then. */
 export async function runDecrypt(
@@ -34,7 +34,7 @@ export async function runDecrypt(
     for (const folder of [dataDir, dataLogDir]) refuseWithoutData(folder);
     const folders = { dataDir, dataLogDir, keys, logger: printingLogger(output) };
     output.result(await decryptFolders(folders, target), (copy) => [
-      ...copy.leftOut.map((file) => `Left out '${file}': no server reads it`),
+      ...copy.leftOut.map((file) => `Skipped '${file}': no server reads it`),
       `Wrote ${copy.fileCount} files to '${copy.target}', ` +
         `up to transaction ${formatHex(copy.lastZxid)}`,
       ...(copy.hasLog ? [] : [NO_LOG]),

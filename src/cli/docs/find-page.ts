@@ -1,10 +1,7 @@
-/** Finds the page that somebody means, by its path, by the end of it, or by its former name. */
+/** Resolves a page by its path, a path suffix, or its former name. */
 import { EnsembleError, nearestName } from "../../base/index.ts";
 
-/**
- * Pages of 0.1.0, whose messages and alerts still name them. The others are found by their last
- * name, which has stayed.
- */
+/** Page names that 0.1.0 prints in messages and alerts. Other pages kept their base name. */
 const FORMER_NAMES = new Map([
   ["backup", "operate/backup"],
   ["client", "develop/typescript"],
@@ -58,7 +55,7 @@ function normalise(given: string): string {
     .replace(/(?:\.md|\/)$/u, "");
 }
 
-/** Returns the whole path and each end of it. A README also stands for its folder. */
+/** Returns the path and all its suffixes. A README also matches its directory. */
 function spell(name: string): string[] {
   const paths = [name.replace(/\/README$/u, ""), name].map((path) => path.toLowerCase().split("/"));
   return paths.flatMap((parts) => parts.map((_, index) => parts.slice(index).join("/")));

@@ -1,4 +1,4 @@
-/** Reads the manual that lies beside the program. The single file has another module here. */
+/** Reads the manual installed with the program. The single-file build replaces this module. */
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { readTextIfExists } from "../../system/files/index.ts";

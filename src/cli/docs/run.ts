@@ -32,7 +32,7 @@ function listPages(manual: Manual, output: Output): void {
   });
   const rows = pages.map(({ page, title }) => [page, title]);
   output.result({ pages }, () => formatTable(["PAGE", "TITLE"], rows));
-  if (!output.isJson) output.remark("Next: 'ensemble docs README' has the map of all pages");
+  if (!output.isJson) output.remark("Next: 'ensemble docs README' prints the table of contents");
 }
 
 /** A section ends before the next heading that is not below its own. */

@@ -10,14 +10,14 @@ import type { RunDoctorFlags } from "./run.ts";
 export function registerDoctor(program: Command, deps: CommandDeps): void {
   const command = program
     .command("doctor")
-    .helpGroup("Look:")
-    .description("find mistakes in a set-up and name their fix; works with ZooKeeper too")
-    .argument("[file]", "a configuration such as zoo.cfg, to examine with this machine");
+    .helpGroup("Inspect:")
+    .description("find misconfigurations and suggest fixes; also works with ZooKeeper")
+    .argument("[file]", "configuration file, such as zoo.cfg, to check against this machine");
   addDoctorOptions(command)
     .option("--admin-port <ports>", "ZooKeeper's admin port, or one for each server of --server")
     .option(
       "-D <name=value>",
-      "a Java system property that the file's server gets, like SERVER_JVMFLAGS and JVMFLAGS",
+      "Java system property for that server, like SERVER_JVMFLAGS and JVMFLAGS",
       (text: string, before?: readonly string[]) => [...(before ?? []), text],
     );
   addServerOptions(command, { timeoutMs: 5000 }).action(
@@ -29,9 +29,9 @@ export function registerDoctor(program: Command, deps: CommandDeps): void {
   );
   addExamples(
     command,
-    ["doctor zoo.cfg", "before the start: the file and this machine"],
-    ["doctor -s zk1:2181,zk2:2181,zk3:2181", "a running ensemble"],
-    ["doctor -s zk1:2181 --admin-port 8080", "Apache ZooKeeper, with its admin server"],
-    ["doctor --strict --skip voters --json", "in a script: exit code 1 for any finding"],
+    ["doctor zoo.cfg", "Check the file and this machine before startup"],
+    ["doctor -s zk1:2181,zk2:2181,zk3:2181", "Check a running ensemble"],
+    ["doctor -s zk1:2181 --admin-port 8080", "Check Apache ZooKeeper through its admin server"],
+    ["doctor --strict --skip voters --json", "In a script, exit with 1 on any finding"],
   );
 }

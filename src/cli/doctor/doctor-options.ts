@@ -17,8 +17,8 @@ export function addDoctorOptions(command: Command): Command {
     .option("-v, --verbose", "also list the checks that have passed")
     .option("--strict", "exit with 1 for warnings too")
     .option("--only <checks>", `run only these, of: ${CHECK_NAMES.join(", ")}`, addChecks)
-    .option("--skip <checks>", "leave these checks out", addChecks)
-    .option("--max-nodes <count>", "the most nodes that too-large visits", String(NODES_MAX));
+    .option("--skip <checks>", "skip these checks", addChecks)
+    .option("--max-nodes <count>", "maximum znodes to scan for too-large", String(NODES_MAX));
   return addOutputOptions(command);
 }
 

@@ -31,7 +31,7 @@ function printFinding({ check, docs }: CheckResult, finding: Finding, paint: Pai
   ];
 }
 
-/** One cause often stops several checks, so the causes order these lines. */
+/** Groups by cause, since one cause often blocks several checks. */
 function printNotChecked(checks: readonly CheckResult[], paint: Paint): string[] {
   const gaps = checks.flatMap(({ check, notChecked }) =>
     notChecked.map((gap) => ({ ...gap, check })),

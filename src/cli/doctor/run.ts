@@ -1,4 +1,4 @@
-/** Carries out `ensemble doctor`: gathers the facts, evaluates them, and prints the report. */
+/** Runs `ensemble doctor`: gathers the facts, evaluates them, and prints the report. */
 import { readLaunch } from "../../config/index.ts";
 import { findTargets, gatherEnsemble, gatherFile, evaluate } from "../../diagnose/doctor/index.ts";
 import type { Facts, GatherOptions, Report } from "../../diagnose/doctor/index.ts";

@@ -1,7 +1,7 @@
 /**
  * `ensemble inspect`: reads the files of an Ensemble or ZooKeeper server, without a running server
- * and without changing them. Exit code 0: no problem found; 2: a file is damaged; 1: any other
- * error, also a mistake of usage. Each subcommand loads its code only when it runs.
+ * and without changing them. Exit code 0: no problem found; 2: a file is corrupt; 1: any other
+ * error, also a usage error. Each subcommand loads its code only when it runs.
  */
 import type { Command } from "commander";
 import { addExamples } from "../shared/examples.ts";
@@ -30,15 +30,15 @@ interface VerifyFlags extends FileFlags {
 export function registerInspect(program: Command, deps: CommandDeps): void {
   const inspect = program
     .command("inspect")
-    .description("read a server's files: logs, snapshots, data folders")
-    .helpGroup("Look:");
+    .description("read transaction logs, snapshots and data directories")
+    .helpGroup("Inspect:");
   setUsageExitCode(inspect, 1);
-  addExamples(inspect, ["inspect verify /var/lib/zookeeper", "Could a server start with these?"]);
+  addExamples(inspect, ["inspect verify /var/lib/zookeeper", "Verify a data directory"]);
   registerLog(inspect, deps);
   registerSnapshotCommands(inspect, deps);
   registerFolderCommands(inspect, deps);
   for (const command of inspect.commands) {
-    addOutputOptions(command.option("--key-file <file>", "the keys of encrypted files"));
+    addOutputOptions(command.option("--key-file <file>", "file with the decryption keys"));
   }
 }
 
@@ -49,7 +49,7 @@ function registerLog(inspect: Command, deps: CommandDeps): void {
     .argument("<file>", "log.<zxid>; or a dataDir or dataLogDir, for all its logs")
     .option("--data", "print data in base64 instead of its length")
     .option("-r, --recover", "describe a repair; with --yes, write <file>.repaired")
-    .option("-y, --yes", "keep records whose checksum is wrong")
+    .option("-y, --yes", "keep records with a bad checksum")
     .action(async (file: string, flags: LogFlags) => {
       const { inspectLog } = await import("./log.ts");
       await inspectLog(file, flags, new Output(flags, deps));
@@ -58,14 +58,14 @@ function registerLog(inspect: Command, deps: CommandDeps): void {
     addFilterOptions(log, deps.clock),
     ["inspect log version-2/log.100000001", "Print a whole log"],
     ["inspect log /var/lib/zookeeper --path /app --type delete --since 2h", "Find deletions"],
-    ["inspect log /var/lib/zookeeper --session 0x100a3c81f2e0004", "All that a session did"],
+    ["inspect log /var/lib/zookeeper --session 0x100a3c81f2e0004", "Filter by session"],
   );
 }
 
 function registerSnapshotCommands(inspect: Command, deps: CommandDeps): void {
   const snapshot = inspect
     .command("snapshot")
-    .description("print the nodes and sessions of a snapshot and verify its checksums")
+    .description("print the znodes and sessions of a snapshot and verify its checksums")
     .argument("<file>", "snapshot.<zxid>, also .gz or .snappy")
     .option("--data", "print data in base64 instead of its length")
     .option("--summary", "print totals only")
@@ -73,13 +73,13 @@ function registerSnapshotCommands(inspect: Command, deps: CommandDeps): void {
       const { inspectSnapshot } = await import("./snapshot.ts");
       await inspectSnapshot(file, flags, new Output(flags, deps));
     });
-  addExamples(snapshot, ["inspect snapshot snapshot.200000010 --summary", "Count what it holds"]);
+  addExamples(snapshot, ["inspect snapshot snapshot.200000010 --summary", "Print the totals"]);
   const compare = inspect
     .command("compare")
-    .description("compare the nodes and bytes of two snapshots")
+    .description("compare the znodes and bytes of two snapshots")
     .argument("<left>", "a snapshot")
     .argument("<right>", "another snapshot")
-    .option("-n, --nodes <count>", "show subtrees that differ by at least this many nodes", "1")
+    .option("-n, --nodes <count>", "show subtrees that differ by at least this many znodes", "1")
     .option("-b, --bytes <count>", "or by at least this many bytes", "1")
     .action(async (left: string, right: string, flags: CompareFlags) => {
       const { compareSnapshots } = await import("./compare.ts");
@@ -92,7 +92,7 @@ function registerSnapshotCommands(inspect: Command, deps: CommandDeps): void {
   ]);
   const summary = inspect
     .command("summary")
-    .description("count nodes and bytes below each node of a snapshot")
+    .description("count znodes and bytes below each znode of a snapshot")
     .argument("<file>", "a snapshot")
     .argument("[path]", "path to start from", "/")
     .argument("[depth]", "levels to show; 0 for all", "1")
@@ -110,15 +110,15 @@ function registerFolderCommands(inspect: Command, deps: CommandDeps): void {
       .command(name)
       .description(description)
       .argument("<dataDir>", "dataDir, as in zoo.cfg")
-      .argument("[dataLogDir]", "dataLogDir, if it is another folder");
+      .argument("[dataLogDir]", "dataLogDir, if separate");
   const keys = onFolders("keys", "list the key that each log and snapshot needs").action(
     async (dataDir: string, other: string | undefined, flags: FileFlags) => {
       const { inspectKeys } = await import("./keys.ts");
       await inspectKeys([dataDir, other ?? dataDir], flags.keyFile, new Output(flags, deps));
     },
   );
-  addExamples(keys, ["inspect keys /var/lib/zookeeper --key-file keys", "Which keys can go?"]);
-  const verify = onFolders("verify", "check that a server can start with these folders")
+  addExamples(keys, ["inspect keys /var/lib/zookeeper --key-file keys", "Find unused keys"]);
+  const verify = onFolders("verify", "check that a server can start from these directories")
     .option("--trust-empty", "accept logs without a snapshot, like snapshot.trust.empty")
     .action(async (dataDir: string, other: string | undefined, flags: VerifyFlags) => {
       const { verifyData } = await import("./verify.ts");

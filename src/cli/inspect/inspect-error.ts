@@ -1,5 +1,5 @@
 /**
- * The errors of `ensemble inspect`, which set its exit code: 2 when a file is damaged, 1 when the
+ * The errors of `ensemble inspect`, which set its exit code: 2 when a file is corrupt, 1 when the
  * command could not be carried out. Failures to read a file are the storage's `StorageError` and
  * lead to exit code 1.
  */

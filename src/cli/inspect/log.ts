@@ -1,5 +1,5 @@
 /**
- * `ensemble inspect log FILE`: prints the transactions of a log file, or of all logs of a folder,
+ * `ensemble inspect log FILE`: prints the transactions of a log file, or all logs in a directory,
  * and verifies their checksums. It can also repair a log: it first reports what a repair would do,
  * and writes the result to another file. ZooKeeper's counterpart is TxnLogToolkit.
  */
@@ -79,13 +79,13 @@ async function recover(
     return;
   }
   if (!isConfirmed) {
-    const what = "records with a wrong checksum would be taken as they are, unreadable bytes left";
-    throw new InspectError("damaged", `${describeDamage(file, found)}; with --yes, ${what} out`);
+    const what = "records with a wrong checksum would be kept, and unreadable bytes dropped";
+    throw new InspectError("damaged", `${describeDamage(file, found)}; with --yes, ${what}`);
   }
   const repaired = `${file}.repaired`;
   let lastZxid = 0n;
   await repairLogFile(file, repaired, keys);
-  // It is to replace the log, so the server must be able to read it as it reads that.
+  // The repaired file will replace the log, so it needs the same permissions.
   await chmod(repaired, ((await stat(file)).mode & 0o777) | PRIVATE_FILE_MODE);
   const { recordCount } = await inspectLogFile(repaired, keys, ({ payload }) => {
     lastZxid = payloadZxid(payload);

@@ -1,4 +1,4 @@
-/** Distinguishes a file of the wrong kind from a damaged file. */
+/** Distinguishes a file of the wrong kind from a corrupt file. */
 import { readFileContent } from "../../storage/index.ts";
 import { InspectError } from "./inspect-error.ts";
 

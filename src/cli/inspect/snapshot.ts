@@ -45,7 +45,7 @@ export async function inspectSnapshot(
   );
 }
 
-/** Reads a snapshot like `readSnapshotFile`, but throws `InspectError` when the file is damaged. */
+/** Reads a snapshot like `readSnapshotFile`, but throws `InspectError` when the file is corrupt. */
 export async function readSnapshot(
   file: string,
   sink: SnapshotSink,
@@ -57,7 +57,7 @@ export async function readSnapshot(
   } catch (error) {
     const cause = error instanceof StorageError ? error.cause : error;
     if (!(cause instanceof WireError)) throw error;
-    throw new InspectError("damaged", `'${file}' is damaged: ${cause.message}`);
+    throw new InspectError("damaged", `'${file}' is corrupt: ${cause.message}`);
   }
 }
 

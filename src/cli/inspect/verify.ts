@@ -1,6 +1,6 @@
 /**
  * `ensemble inspect verify DATADIR [DATALOGDIR]`: reports whether a server could start on these
- * folders, and what data it would have. The command changes nothing: torn tails and damaged
+ * directories, and what data it would have. The command changes nothing: torn tails and corrupt
  * snapshots stay as they are.
  */
 import { existsSync } from "node:fs";
@@ -13,7 +13,7 @@ import type { Output } from "../shared/output/output.ts";
 import { printingLogger } from "../shared/printing-logger.ts";
 import { InspectError } from "./inspect-error.ts";
 
-/** The folders to verify, and whether logs without a snapshot count as a complete history. */
+/** The directories to verify, and whether logs without a snapshot count as a complete history. */
 export interface VerifiedFolders {
   readonly dataDir: string;
   readonly dataLogDir: string;
@@ -21,9 +21,9 @@ export interface VerifiedFolders {
   readonly keyFile?: string;
 }
 
-const NEXT_STEP = "Next: run 'ensemble doctor zoo.cfg', which names the fix for this server";
+const NEXT_STEP = "Next: run 'ensemble doctor zoo.cfg' to get the fix for this server";
 
-/** @throws InspectError `damaged` when a server would refuse the folders. */
+/** @throws InspectError `damaged` when a server would refuse the directories. */
 export async function verifyData(folders: VerifiedFolders, output: Output): Promise<void> {
   const target = new TreeRecovery();
   const logger = printingLogger(output);
@@ -49,15 +49,15 @@ export async function verifyData(folders: VerifiedFolders, output: Output): Prom
   if (mismatchCount === 0) return;
   const last = `the last ${mismatchCount} transactions`;
   const next = "Next: see 'ensemble runbook EnsembleTreesDiffer'";
-  throw new InspectError("damaged", `The tree's digest is not the one that ${last} carry\n${next}`);
+  throw new InspectError("damaged", `Digest mismatch between the tree and ${last}\n${next}`);
 }
 
-/** @throws InspectError `usage` when no server has used the folder. */
+/** @throws InspectError `usage` when no server has used the directory. */
 export function refuseWithoutData(dataDir: string): void {
   if (existsSync(path.join(dataDir, "version-2"))) return;
   const meant = findDataFolders(dataDir).map((folder) => `'${folder}'`);
   const hint = meant.length === 0 ? "" : `; did you mean ${meant.join(" or ")}?`;
-  throw new InspectError("usage", `No server's data in '${dataDir}': no folder version-2${hint}`);
+  throw new InspectError("usage", `No server data in '${dataDir}': no version-2 directory${hint}`);
 }
 
 function isCorruption(error: unknown): error is StorageError {

@@ -1,4 +1,4 @@
-/** Asks for consent to a change, by the name of the object. */
+/** Asks the user to confirm a change by typing the object's name. */
 import { createInterface } from "node:readline";
 import { EnsembleError } from "../../base/index.ts";
 import type { CommandDeps } from "../shared/output/command-deps.ts";

@@ -20,17 +20,17 @@ export function defineChanging(define: Define): void {
   const transfer = define({
     name: "transfer-leader",
     group: "Run:",
-    summary: "let another member lead; clients keep their connections",
-    examples: [["three --to three-0", "Move the leader away before work on its node"]],
+    summary: "transfer leadership to another member; clients stay connected",
+    examples: [["three --to three-0", "Transfer leadership before node maintenance"]],
     load: async () => (await import("./run-transfer-leader.ts")).runTransferLeader,
-  }).option("--to <pod>", "the next leader, or its server id (default: one that is in sync)");
+  }).option("--to <pod>", "pod or server id of the new leader (default: an in-sync follower)");
   addOutputOptions(transfer);
   const move = define({
     name: "move",
     group: "Run:",
-    summary: "give a member a new pod and a new volume, on another node",
+    summary: "move a member to another node, with a new pod and volume",
     details: "The operator releases the old volume when the new one has all data.",
-    examples: [["three --member three-1", "Leave a node that is lost, or has a majority"]],
+    examples: [["three --member three-1", "Move off a node that has failed or hosts a majority"]],
     load: async () => (await import("./run-move.ts")).runMove,
   })
     .requiredOption("--member <pod>", "the member, or its server id")
@@ -43,8 +43,8 @@ function defineShell(define: Define): void {
   const shell = define<RemoteShellFlags>({
     name: "shell",
     group: "Data:",
-    summary: "read and change the nodes",
-    details: "A command after '--' runs alone.",
+    summary: "read and modify znodes",
+    details: "To run a single command, put it after '--'.",
     examples: [
       ["three", "Type commands; Tab completes them"],
       ["three -- ls -R /app", "Run one command"],
@@ -58,8 +58,8 @@ function defineShell(define: Define): void {
     .usage("[options] [name] [-- command...]")
     .option("--read-only", "also accept a read-only server without a quorum")
     .option("--stop-on-error", "stop a script at the first failed command")
-    .option("--timeout <ms>", "how long to search for a server", "10000")
-    .option("--session-timeout <ms>", "how long servers keep a silent session", "30000")
+    .option("--timeout <ms>", "connection timeout", "10000")
+    .option("--session-timeout <ms>", "requested session timeout", "30000")
     .showHelpAfterError("A command of the shell follows '--', as in: shell -- ls /")
     .addHelpText("after", () => `\n${listCommands().join("\n")}`);
   addAccessOptions(addOutputOptions(shell));
@@ -76,28 +76,28 @@ function defineRestore(define: Define): void {
   const restore = define({
     name: "restore",
     group: "Backup:",
-    summary: "replace all data with a backup, or with an archived moment",
-    details: "It reads the archive first, shows what would come back, and asks for the name.",
+    summary: "replace all data from a backup, or recover to a point in time",
+    details: "Reads the archive first, shows what would be restored, and asks for confirmation.",
     examples: [
-      ["three --time 2026-12-18T14:00:00Z", "Go back to this time"],
+      ["three --time 2026-12-18T14:00:00Z", "Recover to a point in time"],
       ["three --backup before-upgrade --dry-run", "Only print the EnsembleRestore"],
     ],
     load: async () => (await import("./run-restore.ts")).runRestore,
   });
   const moments = [
     new Option("--backup <name>", "this EnsembleBackup").conflicts(["store", "archive"]),
-    new Option("--time <time>", "the last moment up to this time (default: the newest moment)"),
-    new Option("--zxid <zxid>", "the moment after this transaction"),
-    new Option("--before <zxid>", "the moment before this transaction"),
+    new Option("--time <time>", "recover to this point in time (default: the latest state)"),
+    new Option("--zxid <zxid>", "recover up to and including this transaction"),
+    new Option("--before <zxid>", "recover to just before this transaction"),
   ];
   for (const moment of moments) {
     const others = moments.filter((other) => other !== moment);
     restore.addOption(moment.conflicts(others.map((other) => other.attributeName())));
   }
   restore
-    .option("--archive <id>", "the archive in the store (default: that of the present data)")
+    .option("--archive <id>", "archive in the store (default: the ensemble's current archive)")
     .option("--identity-secret <name>", "the Secret with the key of an encrypted archive")
-    .option("-y, --yes", "do not ask");
+    .option("-y, --yes", "skip the confirmation prompt");
   addObjectOptions(restore);
 }
 

@@ -1,6 +1,6 @@
 /**
  * Defines `kubectl ensemble`: commands for an Ensemble on Kubernetes, with the caller's kubeconfig
- * and rights. They are the group `ensemble kubectl`, or the whole program `kubectl-ensemble`.
+ * and permissions. They are the group `ensemble kubectl`, or the whole program `kubectl-ensemble`.
  */
 import type { Command } from "commander";
 import { registerAdopt } from "../adopt/command.ts";
@@ -18,11 +18,11 @@ export function registerKubectl(program: Command, deps: KubectlDeps): void {
 export function addKubectlCommands(parent: Command, deps: KubectlDeps): Command {
   const prefix = parent.parent === null ? "" : "kubectl ";
   parent
-    .description("look at an Ensemble on Kubernetes, back it up and restore it")
+    .description("inspect, back up and restore an Ensemble on Kubernetes")
     .enablePositionalOptions();
   const define = definerFor(addClusterOptions(parent), prefix, deps);
   defineLooking(define);
   defineChanging(define);
   registerAdopt(parent, deps, prefix);
-  return addExamples(parent, [`${prefix}status -n prod`, "Begin here when something is wrong"]);
+  return addExamples(parent, [`${prefix}status -n prod`, "Start troubleshooting here"]);
 }

@@ -9,7 +9,7 @@ export interface KubectlDeps extends ConsoleDeps {
 
 export interface Definition<Flags> {
   readonly name: string;
-  readonly group: "Run:" | "Look:" | "Data:" | "Backup:";
+  readonly group: "Run:" | "Inspect:" | "Data:" | "Backup:";
   readonly summary: string;
   /** More sentences for the command's own help. */
   readonly details?: string;

@@ -14,7 +14,7 @@ const heading = [
   "STATE",
   "LAG",
   "WRITE P99",
-  "SYNC",
+  "FSYNC",
   "CLIENTS",
   "RESTARTS",
   "NODE",
@@ -82,13 +82,13 @@ function describeConditions(conditions: readonly Condition[]): string[] {
     const { type, status, reason } = group.find((one) => one.type === "Degraded") ?? group[0]!;
     return `${type}=${status} ${reason}: ${message}`;
   });
-  return lines.length > 0 || conditions.length === 0 ? lines : ["all as wanted"];
+  return lines.length > 0 || conditions.length === 0 ? lines : ["all normal"];
 }
 
 function describeOperator({ operator, isPaused, isHibernated, version }: EnsembleStatus): string[] {
   const parts = [
-    operator?.isRunning === true && "runs",
-    operator?.isRunning === false && "DOES NOT RUN, so the conditions may be old",
+    operator?.isRunning === true && "running",
+    operator?.isRunning === false && "NOT RUNNING, so conditions may be stale",
     isPaused && "PAUSED by spec.paused",
     isHibernated && "HIBERNATED by spec.hibernated",
     version !== null && `members have version ${version}`,
@@ -113,7 +113,7 @@ function describeBackups({ backups, time }: EnsembleStatus): string[] {
     ...schedules.map(({ name, phase, message, lastVerifiedTime }) => {
       const verified =
         lastVerifiedTime === null ? "not verified yet" : `verified ${ago(lastVerifiedTime)}`;
-      const state = phase === "Archiving" ? "archives every change" : `${phase}: ${message}`;
+      const state = phase === "Archiving" ? "archiving continuously" : `${phase}: ${message}`;
       return `schedule ${name}: ${state}; ${verified}`;
     }),
     ...restores.map(({ name, phase, message }) => `restore ${name}: ${phase}: ${message}`),

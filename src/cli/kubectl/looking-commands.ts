@@ -9,71 +9,71 @@ import type { Define } from "./define-command.ts";
 export function defineLooking(define: Define): void {
   const status = define({
     name: "status",
-    group: "Look:",
-    summary: "show whether an Ensemble is well, and what to do next",
-    details: "Exit code: 0 well, 1 degraded, 4 down.",
+    group: "Inspect:",
+    summary: "show an Ensemble's health and suggest next steps",
+    details: "Exit code: 0 healthy, 1 degraded, 4 down.",
     examples: [
-      ["", "Look at the only Ensemble of the namespace"],
+      ["", "Check the only Ensemble in the namespace"],
       ["three -n prod -w", "Follow an upgrade or a repair"],
     ],
     load: async () => (await import("./run-status.ts")).runStatus,
-  }).option("-w, --watch", "keep looking, and print each change");
+  }).option("-w, --watch", "watch for changes");
   addAccessOptions(addOutputOptions(status));
   defineConsole(define);
   const doctor = define({
     name: "doctor",
-    group: "Look:",
-    summary: "find mistakes in the set-up, and name their fix",
+    group: "Inspect:",
+    summary: "find misconfigurations and suggest fixes",
     examples: [["three --verbose", "Also list the checks that have passed"]],
     load: async () => (await import("./run-doctor.ts")).runDoctor,
   });
   addAccessOptions(addDoctorOptions(doctor));
   const top = define({
     name: "top",
-    group: "Look:",
-    summary: "show which paths and clients make the load",
+    group: "Inspect:",
+    summary: "show the busiest paths and clients",
     details: "Keys: p paths, c clients, q quit.",
     examples: [["three", "Watch the load of all members"]],
     load: async () => (await import("./run-top.ts")).runTop,
-  }).option("--once", "measure for a second, print, and end");
+  }).option("--once", "print a one-second sample and exit");
   addAccessOptions(addOutputOptions(top));
   defineLogs(define);
   const report = define({
     name: "report",
-    group: "Look:",
-    summary: "write one archive with objects, events, logs, checks and metrics",
-    details: "It has no data of nodes and no secrets. It lists what your rights do not cover.",
-    examples: [["three -o three.tar.gz", "Collect everything for somebody who will help"]],
+    group: "Inspect:",
+    summary: "collect a support bundle with objects, events, logs, checks and metrics",
+    details: "Excludes znode data and secrets. Lists anything you lack permission to read.",
+    examples: [["three -o three.tar.gz", "Write a support bundle"]],
     load: async () => (await import("./run-report.ts")).runReport,
   })
     .option("-o, --output <file>", "the new archive (default: NAME-report-TIME.tar.gz)")
-    .option("--since <time>", "the time or age of the oldest lines of logs", "24h");
+    .option("--since <time>", "include log lines since this time or duration", "24h");
   addAccessOptions(addOutputOptions(report));
 }
 
 function defineConsole(define: Define): void {
   const command = define({
     name: "console",
-    group: "Look:",
-    summary: "show an Ensemble in the browser, until Ctrl-C",
+    group: "Inspect:",
+    summary: "run the web console, until Ctrl-C",
     details: "It uses the chart's console if it can, and otherwise runs one on this machine.",
     examples: [
       ["three -n prod", "Print the address to open"],
-      ["three --read-only", "Only look"],
+      ["three --read-only", "Browse without write access"],
     ],
     load: async () => (await import("./run-console.ts")).runConsole,
-  }).option("--local", "run the console on this machine, also if the chart has one");
+  }).option("--local", "run the console locally, even if the chart provides one");
   addAccessOptions(addConsoleOptions(command));
 }
 
 function defineLogs(define: Define): void {
   const logs = define({
     name: "logs",
-    group: "Look:",
-    summary: "print the logs of all members as one, in the order of time",
+    group: "Inspect:",
+    summary: "print the logs of all members, merged by timestamp",
     examples: [
       ["three --since 10m --level warn", "See what went wrong"],
-      ["three -f --tail 0", "Follow new lines, also through restarts"],
+      ["three -f --tail 0", "Follow new lines, across restarts"],
     ],
     load: async () => (await import("./run-logs.ts")).runLogs,
   })

@@ -60,7 +60,7 @@ export async function runConsole(
   }
 }
 
-/** Says which way the command takes. Returns null if that is not the chart's console. */
+/** Prints which console is used. Returns null if it is not the chart's. */
 async function tryRelay(
   target: ClusterEnsemble,
   check: TokenCheck,
@@ -84,7 +84,7 @@ async function tryRelay(
     await askRelayed(gate, `${path}api/session`, signal);
     // The page must be of the same version as the console that answers it.
     const page = (await askRelayed(gate, "/api/page", signal)) as PageFiles;
-    stderr.write(`The chart's console ${service} answers, through the API server.\n`);
+    stderr.write(`Using the chart's console ${service} through the API server.\n`);
     return { gate, path, readConsolePage: async () => page };
   } catch (error) {
     if (!(error instanceof ConsoleError)) throw error;
@@ -101,7 +101,7 @@ async function openOwn(
   const { cluster, name } = target;
   const way = overForwardedPorts(target, readAccess(flags, env));
   const may = rightsOf(cluster);
-  // A missing right is reported in the terminal, before anybody opens the page.
+  // Report missing permissions in the terminal, before the page is opened.
   await way.reach(await listMemberPods(target));
   const { username } = await findOwnUser(cluster);
   const ensemble = createClusterContext(target, way, clock);

@@ -78,7 +78,7 @@ async function follow(
   const printing = setInterval(print, MERGE_MS);
   const followed = new Set<string>();
   while (!stop.aborted) {
-    // A failure is usually short, and the next look continues after the last line.
+    // A failure is usually short, and the next poll continues after the last line.
     const pods = await attempt(listMemberPods(target));
     for (const { name } of pods instanceof EnsembleError ? [] : pods) {
       if (followed.has(name)) continue;

@@ -44,7 +44,7 @@ export async function runMove(
   const { cluster } = target;
   const claim = await cluster.get(CLAIM, `data-${pod.name}`);
   await cluster.set(CLAIM, claim, MOVE_POINTER, "true");
-  output.remark(`Asked the operator to move ${pod.name}. It goes on if you stop this command`);
+  output.remark(`Asked the operator to move ${pod.name}. The move continues if you exit`);
   const look = () => lookAtMove(target, pod, claim.metadata.uid);
   const { node, conditions } = await waiter.untilOutcome(look, ["Complete"]);
   const previousNode = pod.node ?? reportOf(target, pod)?.node ?? null;
@@ -53,7 +53,7 @@ export async function runMove(
     throw new EnsembleError("refused", `The scheduler chose ${node ?? ""} again. ${fix}`);
   }
   output.result({ member: pod.name, previousNode, node }, () => [
-    `${pod.name} serves on ${node ?? "another node"} now`,
+    `${pod.name} is now serving on ${node ?? "another node"}`,
   ]);
   const crowding = findCrowding(conditions);
   if (crowding !== undefined) output.remark(escapeLine(crowding.message));
@@ -62,7 +62,7 @@ export async function runMove(
 /** Returns why the operator would not move a member now; null if it would. */
 function findObstacle(target: ClusterEnsemble, { id }: MemberPod): string | null {
   const { spec, status } = target.ensemble;
-  if (status?.phase !== "Running" || spec.hibernated) return "the ensemble does not run";
+  if (status?.phase !== "Running" || spec.hibernated) return "the ensemble is not running";
   if (spec.paused) return "the ensemble is paused";
   const { conditions = [], staging } = status;
   if (!conditions.some(({ type }) => type === "FaultTolerant"))

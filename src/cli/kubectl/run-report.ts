@@ -1,6 +1,6 @@
 /**
- * `kubectl ensemble report`: one archive with all that somebody needs to find a problem. It has no
- * data of nodes and no secrets. What the caller may not read is left out, and listed.
+ * `kubectl ensemble report`: writes a support bundle, without znode data or secrets. Anything the
+ * caller may not read is omitted and listed.
  */
 import { rm, writeFile } from "node:fs/promises";
 import { Readable } from "node:stream";
@@ -59,7 +59,7 @@ export async function runReport(
   const bytes = await writeArchive(file, folder, files);
   output.result({ file, bytes, entries: files.map(([entry]) => entry), missing }, (result) => [
     `Wrote ${result.file}: ${result.entries.length} files, ${formatBytes(result.bytes)}.`,
-    "It has no data of nodes and no secrets. It has addresses, names, and the paths of some nodes.",
+    "It contains no znode data or secrets, but includes addresses, names and some znode paths.",
     ...(result.missing.length === 0 ? [] : ["Left out:"]),
     ...result.missing.map((reason) => `  ${escapeLine(reason)}`),
   ]);

@@ -1,7 +1,7 @@
 /**
- * `kubectl ensemble restore`: replaces all data of an ensemble with an archived moment. The
- * `EnsembleRestore` is created without consent, so the archive is read first, and the user sees
- * what would come back. If the command ends before the consent, it deletes the object.
+ * `kubectl ensemble restore`: restores an ensemble in place. The `EnsembleRestore` is created
+ * unconfirmed, so that the archive is read first and the user sees what would be restored. If the
+ * command exits before confirmation, it deletes the object.
  */
 import { is } from "valibot";
 import { wrongValue, EnsembleError } from "../../base/index.ts";
@@ -99,7 +99,7 @@ function checkFlags(flags: RestoreFlags, { stdin }: CommandDeps): void {
     throw wrongValue(`--${field}`, text, "a zxid such as 0x1200000034");
   }
   if (flags.yes === true || flags.dryRun === true || stdin.isTTY === true) return;
-  const problem = "A restore replaces all data, and there is no terminal to ask at";
+  const problem = "A restore replaces all data, and there is no terminal for confirmation";
   throw new EnsembleError("usage", `${problem}: add --yes`);
 }
 

@@ -63,6 +63,6 @@ function essenceOf({ members, alerts, next, time: _time, ...rest }: EnsembleStat
     node,
   ]);
   const names = alerts.map(({ alert, server }) => [alert, server]);
-  // The advice for an alert is left out, because its figures keep changing.
+  // The advice for an alert is left out, because its values keep changing.
   return JSON.stringify([rest, rows, names, alerts.length === 0 ? next : null]);
 }

@@ -1,5 +1,5 @@
 /**
- * `kubectl ensemble transfer-leader`: asks the leader to hand over. It asks the members who leads,
+ * `kubectl ensemble transfer-leader`: asks the leader to step down. It asks the members who leads,
  * so it works without an operator.
  */
 import { askAdmin, RootLogin, CHANGE } from "../../admin/index.ts";
@@ -39,24 +39,25 @@ export async function runTransferLeader(
   const output = new Output(flags, deps);
   if (wanted === from) {
     const result = { previousLeader: from.name, leader: from.name, tookMs: 0 };
-    output.result(result, ({ leader }) => [`${leader} leads already`]);
+    output.result(result, ({ leader }) => [`${leader} is already the leader`]);
     return;
   }
   const port = await ports.open(from.name, MEMBER_PORTS.admin);
   const answer = await handOver(target, port, wanted?.id);
   if (!answer.ok) {
     if (answer.code !== "notAllowed" && answer.status === undefined) {
-      const message = "The leader did not answer. 'kubectl ensemble status' shows who leads now";
+      const message =
+        "The leader did not respond. Check the outcome with 'kubectl ensemble status'";
       throw new EnsembleError("notServing", message);
     }
     const to = wanted === undefined ? "" : ` to ${wanted.name}`;
     const reason = escapeLine(answer.message);
-    throw new EnsembleError("refused", `${from.name} did not hand over${to}: ${reason}`);
+    throw new EnsembleError("refused", `${from.name} did not transfer leadership${to}: ${reason}`);
   }
   const { leader_id: id, took_ms: tookMs } = answer.value;
   const leader = pods.find((pod) => pod.id === id)?.name ?? `server ${id}`;
   output.result({ previousLeader: from.name, leader, tookMs }, (result) => [
-    `${result.leader} leads now, after a hand-over of ${formatDuration(result.tookMs)}`,
+    `${result.leader} is now the leader; the transfer took ${formatDuration(result.tookMs)}`,
   ]);
 }
 
@@ -75,7 +76,7 @@ async function findLeader(
   const leader = running.find((_, index) => states[index] === "leader");
   if (leader !== undefined) return leader;
   const roles = running.map((pod, index) => `${pod.name}: ${escapeLine(states[index] ?? "")}`);
-  const message = `No pod of ${name} leads (${roles.join(", ")}). See 'kubectl ensemble status'`;
+  const message = `${name} has no leader (${roles.join(", ")}). See 'kubectl ensemble status'`;
   throw new EnsembleError("notServing", message);
 }
 

@@ -1,4 +1,4 @@
-/** Lets a command that waits or repeats end in an orderly way. */
+/** Graceful cancellation for commands that wait or poll. */
 import { setMaxListeners } from "node:events";
 import type { CommandDeps } from "../shared/output/command-deps.ts";
 

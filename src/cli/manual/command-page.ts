@@ -1,4 +1,4 @@
-/** The generated page of commands: the rules that all share, and then each command. */
+/** The generated command reference: the rules that all share, and then each command. */
 import type { Command } from "commander";
 import { ExitCode } from "../exit-code.ts";
 import { describeCommands } from "../shell/commands.ts";
@@ -13,13 +13,13 @@ import {
 
 const meanings: Readonly<Record<keyof typeof ExitCode, string>> = {
   ok: "success",
-  refused: "the answer is no: a server refused, a check found something, or a file is unusable",
-  usage: "the command line is wrong",
-  noNode: "the node does not exist",
-  notServing: "no server serves",
-  conditionNotMet: "the version differs, the node exists, or it has children",
-  notAllowed: "the login failed, or an ACL forbids it",
-  timedOut: "the time to wait is over",
+  refused: "a server rejected the request, a check failed, or a file is unusable",
+  usage: "invalid command line",
+  noNode: "the znode does not exist",
+  notServing: "no server is serving",
+  conditionNotMet: "version mismatch, or the znode already exists or has children",
+  notAllowed: "authentication failed, or an ACL denied access",
+  timedOut: "timed out",
 };
 
 const OUTPUT = `## Output
@@ -31,9 +31,9 @@ const OUTPUT = `## Output
   large numbers. The shell prints data as \`{"text": …}\`, or as \`{"base64": …}\` if it is not
   UTF-8.
 - Colour appears on terminals, unless \`NO_COLOR\` is set. \`--color\` overrides both.
-- Long work shows its progress after a second, on a terminal only. Commands that read an archive
+- Long operations show progress after a second, on a terminal only. Commands that read an archive
   with \`--json\` write one JSON object a second to standard error instead.
-- A closed pipe, as with \`| head\`, is no error. A slow reader gets the whole output.
+- A closed pipe, as with \`| head\`, is not an error. A slow reader gets the whole output.
 - No option takes a secret, because other users of a machine can read arguments. Secrets come from
   files or from the environment: see the [access options](#access-options).
 - Commands find their servers in \`-s\`, else in \`ENSEMBLE_SERVER\`, else at 127.0.0.1:2181.`;
@@ -42,12 +42,12 @@ const OWN_CODES = `Some commands have codes of their own:
 
 | Command | Codes |
 | --- | --- |
-| \`server\` | ZooKeeper's: 2 for a wrong configuration, 3 for an unusable folder |
+| \`server\` | ZooKeeper's: 2 for an invalid configuration, 3 for an unusable directory |
 | | Also 65 for another ensemble's disk, 74 for a failed disk |
 | \`status\` | 1 if the ensemble is degraded, 4 if it is down |
-| \`inspect\` | 2 for a damaged file; 1 for all other errors, also a wrong command line |
-| \`import\`, \`mirror\` | 3 if others have changed the nodes meanwhile |
-| \`lock\`, \`elect\`, \`run-once\` | their child's; 124 to 127; 125 for a wrong command line |`;
+| \`inspect\` | 2 for a corrupt file; 1 for all other errors, including usage errors |
+| \`import\`, \`mirror\` | 3 if the znodes were modified concurrently |
+| \`lock\`, \`elect\`, \`run-once\` | their child's; 124 to 127; 125 for a usage error |`;
 
 const COMPLETION = `## Completion
 

@@ -1,4 +1,4 @@
-/** The page of commands. Its code loads all commands of the shell, so it loads only when needed. */
+/** The command reference. Loaded lazily, because it imports all shell commands. */
 import type { Command } from "commander";
 
 /** Returns the page in Markdown. */

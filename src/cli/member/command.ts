@@ -3,7 +3,7 @@
  * server from the files that the operator has mounted and from the pod's volume. It then runs the
  * server in the same process until it is asked to stop. While the server runs, it applies new
  * settings of the operator as far as they need no restart, and takes part in restores. `ensemble
- * up` also runs its members with this command, each with a folder of its own.
+ * up` also runs its members with this command, each with a directory of its own.
  */
 import type { Command } from "commander";
 import { hashText } from "../../base/index.ts";
@@ -50,16 +50,16 @@ export function registerMember(program: Command, deps: MemberDeps): void {
   const command = program
     .command("member", { hidden: true })
     .description("run this pod's member (started by the operator)")
-    .option("--config <folder>", "the mounted ConfigMap", "/etc/ensemble")
+    .option("--config <dir>", "the mounted ConfigMap", "/etc/ensemble")
     .option("--name <pod>", "the pod's name (default: POD_NAME of the environment)")
-    .option("--recovery <uid>", "identity that a recovery gave the ensemble")
+    .option("--recovery <uid>", "ensemble identity assigned by a recovery")
     .option("--listed-addresses", "use the addresses in the ConfigMap, not those on the volume");
   addExamples(command, ["member --name three-1", "Run member 1 of the Ensemble 'three'"]);
   addServeOptions(command).action(async (flags: MemberFlags) => {
     const name = flags.name ?? deps.podName ?? "";
     const id = memberIdOf(name);
     if (id === null) {
-      return command.error(`error: expected the name of a pod with its number, found '${name}'`);
+      return command.error(`error: expected a pod name with an ordinal, found '${name}'`);
     }
     if (deps.podUid !== null && !isEnsembleId(deps.podUid)) {
       const found = String(deps.podUid);
@@ -89,7 +89,7 @@ async function runMember(
     flags.listedAddresses,
     home,
   );
-  logger.info("Configuration is written", { server: String(id), file, isFounding });
+  logger.info("Wrote the configuration", { server: String(id), file, isFounding });
   const source = readMemberSource(deps.env);
   const config = {
     ...deps.loadServerConfig(file, source),
@@ -107,7 +107,7 @@ async function runMember(
   const switched = restores.whenSwitched.then(() => "switched" as const);
   const end = Promise.race([stopWanted, switched]).then((cause) => {
     if (cause !== "switched") return undefined;
-    logger.warn("The ensemble has been restored: the member starts again");
+    logger.warn("Restarting the member after a restore");
     deps.runAgain();
     return { handsOver: false };
   });
@@ -134,6 +134,6 @@ async function runMember(
 }
 
 function adminPortTaken({ admin: { address, port } }: ServerConfig): OperatorError {
-  const problem = `Cannot listen for commands at ${address}:${port}: the port is in use`;
+  const problem = `Cannot start the admin server on ${address}:${port}: the port is in use`;
   return new OperatorError("PORT_TAKEN", problem);
 }

@@ -10,15 +10,15 @@ import type { MirrorDeps, StartFlags, TargetFlags } from "./mirror-flags.ts";
 
 const CONTROLS = [
   ["status", "print the state, the lag and the conflicts of a mirror", "Has the copy caught up?"],
-  ["stop", "make all processes of a mirror stop writing, until 'resume'", "Before a switch-over"],
-  ["resume", "let a stopped mirror catch up and go on", "Undo 'stop'"],
+  ["stop", "make all processes of a mirror stop writing, until 'resume'", "Before a switchover"],
+  ["resume", "let a stopped mirror catch up and go on", "resume a stopped mirror"],
 ] as const;
 
 /** Adds the commands. Their actions reject with `MirrorError` or `ZkError`. */
 export function registerMirror(program: Command, deps: MirrorDeps): void {
   const mirror = program
     .command("mirror")
-    .description("keep a subtree of one ensemble copied to another")
+    .description("replicate a subtree to another ensemble")
     .helpGroup("Data:");
   addExamples(mirror, ["mirror start east1:2181/app west1:2181/app", "Keep a copy in the west"]);
   registerStart(mirror, deps);
@@ -37,23 +37,23 @@ function registerStart(mirror: Command, deps: MirrorDeps): void {
   const collect = (text: string, texts: readonly string[] = []): string[] => [...texts, text];
   const start = mirror
     .command("start")
-    .description("copy a subtree and follow its changes; goes on where an earlier run has ended")
+    .description("copy a subtree and replicate its changes; resumes an earlier run")
     .argument("<source>", "host:port,host:port/path of the subtree")
-    .option("--once", "end when the target has caught up")
+    .option("--once", "exit when the target has caught up")
     .option("--include <pattern>", "copy only this path below the root; repeatable", collect)
-    .option("--exclude <pattern>", "leave out this path below the root; repeatable", collect)
+    .option("--exclude <pattern>", "exclude this path below the root; repeatable", collect)
     .addOption(
-      new Option("--on-conflict <policy>", "for nodes that others have written at the target")
+      new Option("--on-conflict <policy>", "for target znodes modified by other clients")
         .choices(["keep", "overwrite", "fail"])
         .default("keep"),
     )
     .option("--acl <acl>", "give all copies this ACL instead of their own: scheme:id:cdrwa,...")
     .option("--allow-open", "copy open ACLs even to znodes that ensemble.acl.inherit protects")
-    .option("--accept-source", "go on although the source is another one than before")
-    .option("--rescan <ms>", "pause between comparisons of all nodes and their ACLs", "60000")
+    .option("--accept-source", "continue even if the source differs from the previous run")
+    .option("--rescan <ms>", "interval between full comparisons of znodes and ACLs", "60000")
     .option("--request-bytes-max <bytes>", "the target's jute.maxbuffer", "1048575")
     .option("--health-port <port>", "serve /metrics, /status, /healthz and /readyz")
-    .option("--health-address <address>", "the address of that port", "127.0.0.1");
+    .option("--health-address <address>", "bind address of the health port", "127.0.0.1");
   addAccessOptions(start, "source");
   withTarget(start).action(async (source: string, target: string, flags: StartFlags) => {
     const { runStart } = await import("./run-start.ts");
@@ -62,13 +62,13 @@ function registerStart(mirror: Command, deps: MirrorDeps): void {
   addExamples(
     start,
     ["mirror start east1:2181/app west1:2181/app --exclude /locks", "Copy all but the locks"],
-    ["mirror start old1:2181/app new1:2181/app --once", "Copy once, and end"],
+    ["mirror start old1:2181/app new1:2181/app --once", "Copy once and exit"],
   );
 }
 
 function withTarget(command: Command): Command {
   return addOutputOptions(addAccessOptions(command, "target"))
     .argument("<target>", "host:port,host:port/path of the copy")
-    .option("-t, --timeout <ms>", "how long to search for a server", "10000")
-    .option("--session-timeout <ms>", "how long servers keep a silent session", "15000");
+    .option("-t, --timeout <ms>", "connection timeout", "10000")
+    .option("--session-timeout <ms>", "requested session timeout", "15000");
 }

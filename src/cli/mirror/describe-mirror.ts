@@ -43,7 +43,7 @@ export function describeReport(report: StoredReport): string[] {
   const states = {
     running: `running as ${process || "a new process"}, ${standbyCount} standing by`,
     stopped: "stopped until 'ensemble mirror resume'",
-    absent: "absent: no process runs, or none reaches both sides",
+    absent: "absent: no process is running, or none can reach both ensembles",
   };
   const unlisted = problemCount - problems.length;
   return [

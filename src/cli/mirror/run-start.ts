@@ -85,7 +85,7 @@ function readOptions(
 
 function readAcl(text: string): Acl[] {
   const acl = parseAcl(text, ({ message }) => {
-    throw new MirrorError("usage", `--acl is wrong. ${message}`);
+    throw new MirrorError("usage", `Invalid --acl. ${message}`);
   });
   // Servers replace this scheme, so a copy would never have the ACL that was asked for.
   if (acl.every(({ id }) => id.scheme !== "auth")) return acl;

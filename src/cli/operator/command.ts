@@ -18,7 +18,7 @@ export function registerOperator(program: Command, deps: OperatorDeps): void {
     .description("run the Kubernetes operator")
     .requiredOption("--image <image>", "image of the members, unless an Ensemble names another")
     .addOption(
-      new Option("--namespace <name>", "namespace to cover; repeat it for several")
+      new Option("--namespace <name>", "namespace to watch; repeatable")
         .argParser((name: string, others: readonly string[]) => [...others, name])
         .default([], "all"),
     )

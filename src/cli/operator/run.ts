@@ -1,4 +1,4 @@
-/** Runs `ensemble operator` from its start to its orderly stop. */
+/** Runs `ensemble operator` from its start to its graceful shutdown. */
 import { startOperator } from "../../operator/index.ts";
 import type { OperatorDeps, OperatorFlags } from "./operator-options.ts";
 

@@ -40,12 +40,12 @@ function formatRecovery(report: RecoveryReport, isMade: boolean): string[] {
     `nodes: ${report.nodes}`,
     `sessions: ${report.sessions}`,
     "",
-    `What may be lost: everything acknowledged after ${formatHex(lastZxid)} (epoch`,
-    `${zxidEpoch(lastZxid)}), which servers ${others} may have had and this one not, and the`,
-    "sessions opened since. What this server has logged last may never have been acknowledged.",
-    "If another disk can be saved, run this command on it as well, and go on with the one of",
+    `Possible data loss: all writes acknowledged after ${formatHex(lastZxid)} (epoch`,
+    `${zxidEpoch(lastZxid)}), which may have reached only servers ${others}, and all sessions`,
+    "opened since. This server's last logged transactions may never have been acknowledged.",
+    "If another disk can be salvaged, run this command on it too, and continue with the one with",
     "the highest lastZxid. Stop the other servers first: two of them with their old disks and",
-    "their old configuration would be an ensemble of their own.",
+    "configuration could form a separate ensemble (split brain).",
     ...(written === null ? [] : (isMade ? formatStored : formatWritten)(server, written)),
   ];
 }
@@ -53,15 +53,15 @@ function formatRecovery(report: RecoveryReport, isMade: boolean): string[] {
 function formatWritten(server: string, { file, backup, membership }: Written): string[] {
   return [
     "",
-    `Written: ${file}, which was ${backup}`,
-    "Its server.N lines are now in the file that its key dynamicConfigFile names.",
+    `Wrote ${file}; the previous version is ${backup}`,
+    "Its server.N lines are now in the file named by dynamicConfigFile.",
     `Server ${server} is the only voter now, and will lead when it is started. On every other`,
     "server, run 'ensemble rejoin zoo.cfg --accept-data-loss' if it still has data. Then start it",
     "as an observer, with ensemble.bootstrap=explicit, standaloneEnabled=false and these lines:",
     "",
     ...membership,
     "",
-    "When all serve, make them voters: by 'reconfig' if that is enabled. Otherwise stop ALL",
+    "Once all are serving, promote them to voters with 'reconfig' if enabled. Otherwise stop ALL",
     "servers, put the old configuration back everywhere, and start them.",
   ];
 }
@@ -72,10 +72,10 @@ function formatStored(server: string, { membership }: Written): string[] {
     `Server ${server} is the only voter now. That is stored with its data, and it leads at`,
     "its next start. For every other server that still has data, run 'ensemble rejoin zoo.cfg",
     `--accept-data-loss'. Then mark all but server ${server} as observers, in the variables of ALL`,
-    "containers, and start them. In the form of the image zookeeper:",
+    "containers, and start them. For the zookeeper image:",
     "",
     `ZOO_SERVERS=${membership.join(" ")}`,
     "",
-    "When all serve, stop ALL containers, put the old list back everywhere, and start them.",
+    "Once all are serving, stop ALL containers, put the old list back everywhere, and start them.",
   ];
 }

@@ -1,4 +1,4 @@
-/** The command line of `ensemble rejoin FILE`, which lets a server give up its own history. */
+/** Defines `ensemble rejoin FILE`, which makes a server discard its diverged history. */
 import type { Command } from "commander";
 import { addExamples } from "../shared/examples.ts";
 import type { CommandDeps } from "../shared/output/command-deps.ts";
@@ -8,7 +8,7 @@ import { Output, addOutputOptions, type OutputFlags } from "../shared/output/out
 export function registerRejoin(program: Command, deps: CommandDeps): void {
   const command = program
     .command("rejoin")
-    .description("let a server that stays out take the leader's data")
+    .description("resynchronize a diverged server from the leader")
     .helpGroup("Backup:")
     .argument("<file>", "its configuration, such as zoo.cfg; the server must be stopped")
     .option("--accept-data-loss", "apply the change; without this flag, only report")

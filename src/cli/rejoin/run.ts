@@ -23,9 +23,9 @@ function formatRejoin({ server, dataDir, history, origin, isAccepted }: RejoinRe
     `history: ${history ?? "without a name"}`,
     `branch: ${origin === null ? "none" : `${origin.cause}, from ${formatHex(origin.zxid)}`}`,
     "",
-    "If the leader has another history, this server gives up all writes that only it has. Its",
-    `files move to a folder 'given-up-N' in '${dataDir}/version-2',`,
-    "and it fetches the leader's data. A restore that has not served is given up in any case.",
+    "If its history has diverged from the leader's, this server loses all writes only it has. Its",
+    `files move to a directory 'given-up-N' in '${dataDir}/version-2',`,
+    "and it fetches the leader's data. Restored data that was never served is always discarded.",
     "Otherwise nothing changes if it can follow the leader as it is.",
     ...(isAccepted ? ["", ...next] : []),
   ];

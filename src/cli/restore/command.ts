@@ -15,25 +15,25 @@ import type { RestoreFlags } from "./run.ts";
 export function registerRestore(program: Command, deps: CommandDeps): void {
   const command = program
     .command("restore")
-    .description("write the data of a server from an archive or a server's files")
+    .description("restore a server's data from an archive or a data directory")
     .helpGroup("Backup:")
     .argument("<archive>", `${ARCHIVE}; or the dataDir of a server`)
-    .argument("[dataDir]", "dataDir of a new server, without data; or use --into")
-    .option("--into <file>", "zoo.cfg of a stopped server: replace its data, and set the old aside")
-    .option("--yes", "with --into, do not ask although other members serve")
+    .argument("[dataDir]", "empty dataDir of a new server; or use --into")
+    .option("--into <file>", "zoo.cfg of a stopped server: restore in place, keeping the old files")
+    .option("--yes", "with --into, do not prompt even if other members are serving")
     .option(
-      "--replaces <folder>",
-      "dataDir or dataLogDir whose sequence numbers and epochs must not come again; repeatable",
+      "--replaces <dir>",
+      "dataDir or dataLogDir whose sequence numbers and epochs must not be reused; repeatable",
       (folder: string, earlier?: readonly string[]) => [...(earlier ?? []), folder],
     )
     .action(async (archive: string, dataDir: string | undefined, flags: RestoreFlags) => {
       const { runRestore } = await import("./run.ts");
       await runRestore(archive, dataDir, flags, deps);
     });
-  addServerFileOptions(command, "keys that read a server's files, and encrypt the new folder");
+  addServerFileOptions(command, "keys to decrypt the source files and encrypt the restored ones");
   addExamples(
     addOutputOptions(addMomentOptions(command.option(...SNAPSHOT_ONLY_OPTION))),
-    ["restore /backups --into zoo.cfg", "Give a stopped server the newest moment"],
-    ["restore /backups /tmp/restored --before 0x100000015", "Write an earlier one to a new folder"],
+    ["restore /backups --into zoo.cfg", "Restore a stopped server to the latest state"],
+    ["restore /backups /tmp/restored --before 0x100000015", "Recover to an earlier point in time"],
   );
 }

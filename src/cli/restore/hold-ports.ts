@@ -1,4 +1,4 @@
-/** Keeps a ZooKeeper server from starting. It takes no lock on its folders, but needs its ports. */
+/** Keeps ZooKeeper from starting by binding its ports, since it does not lock its directories. */
 import { once } from "node:events";
 import { createServer, type Server } from "node:net";
 import { errnoOf, EnsembleError } from "../../base/index.ts";
@@ -27,7 +27,7 @@ export class PortHold {
     if (port === null || port === 0 || (await this.#listen(host, port))) return;
     throw new EnsembleError(
       "refused",
-      `Port ${port} of ${file} is in use, so its server seems to run: stop it first`,
+      `Port ${port} of ${file} is in use, so its server appears to be running: stop it first`,
     );
   }
 

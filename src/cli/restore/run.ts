@@ -1,4 +1,4 @@
-/** Runs `ensemble restore`: writes the data folder of a new server, or replaces that of one. */
+/** Runs `ensemble restore`: writes the data directory of a new server, or replaces that of one. */
 import { realpathSync } from "node:fs";
 import path from "node:path";
 import {
@@ -125,7 +125,7 @@ async function runInto(run: Run, file: string): Promise<void> {
   const undo =
     aside === null ? null : `ensemble restore ${shellWord(aside)} --into ${shellWord(file)}`;
   const advice = [
-    aside === null ? `'${dataDir}' had no data before` : `The former data is in '${aside}'`,
+    aside === null ? `'${dataDir}' had no data before` : `The previous data is in '${aside}'`,
   ];
   // To restore the others as well would lose what they serve, so no command for that is printed.
   if (found.doOthersServe) advice.push(adviseRejoin(file));
@@ -142,7 +142,8 @@ async function runInto(run: Run, file: string): Promise<void> {
   report(run, { ...done, warnings }, places, isPutBack ? [PUT_BACK] : advice);
 }
 
-const PUT_BACK = "This server has not served since its restore, so its files are back as they were";
+const PUT_BACK =
+  "This server has not served since its restore, so its original files were put back";
 
 function warnOfOtherEnsemble(config: ServerConfig, { ensembleId }: RestoreInput): string[] {
   if (config.ensembleId === null || [null, config.ensembleId].includes(ensembleId)) return [];
@@ -155,11 +156,11 @@ function warnOfOtherEnsemble(config: ServerConfig, { ensembleId }: RestoreInput)
 
 function adviseRejoin(file: string): string {
   const command = `ensemble rejoin ${shellWord(file)} --accept-data-loss`;
-  return `To give up the restored data, and take that of the others: ${command}`;
+  return `To discard the restored data and sync from the other voters: ${command}`;
 }
 
 /**
- * The command names the zxid, because `--time 2h` or no moment means another one at each run.
+ * The command names the zxid, because `--time 2h` or the latest state differs on each run.
  *
  * @param zxid null for an undo.
  */
@@ -175,7 +176,7 @@ function adviseOtherVoters({ archive, flags }: Run, file: string, zxid: bigint |
     ...spellOption("--replaces", ...(flags.replaces ?? [])),
     ...spellOption("--into", file),
   ];
-  return [`${before} the same moment:`, `  ensemble restore ${words.join(" ")}`];
+  return [`${before} the same recovery target:`, `  ensemble restore ${words.join(" ")}`];
 }
 
 function commonOptions({ flags, deps, output, signal }: Run) {
@@ -196,14 +197,14 @@ async function readSource(run: Run, keys: DiskKeys, logSource?: string): Promise
   });
 }
 
-/** Returns the logs that belong to the server's own `dataDir`, or to a folder inside it. */
+/** Returns the logs that belong to the server's own `dataDir`, or to a directory inside it. */
 function ownLogsOf(source: string, config: ServerConfig): string | undefined {
   const place = placeIn(config, source);
   const logs = path.join(config.dataLogDir, place ?? "");
   return place !== null && pathExists(logs) ? logs : undefined;
 }
 
-/** Returns the way from the server's `dataDir` down to `source`; null if it is elsewhere. */
+/** Returns the path of `source` relative to `dataDir`; null if it is outside. */
 function placeIn({ dataDir }: ServerConfig, source: string): string | null {
   if (!pathExists(source) || !pathExists(dataDir)) return null;
   const place = path.relative(realpathSync(dataDir), realpathSync(source));

@@ -9,8 +9,8 @@ import type { RunbookFlags } from "./run.ts";
 export function registerRunbook(program: Command, deps: CommandDeps): void {
   const command = program
     .command("runbook")
-    .helpGroup("Look:")
-    .description("print what an alert means and what to do, or list all alerts")
+    .helpGroup("Inspect:")
+    .description("print an alert's runbook, or list all alerts")
     .argument("[alert]", "the alert's name, or a part of it")
     .option("-s, --server <addresses>", "print the commands for these servers")
     .option("--kubernetes <namespace/name>", "print the commands for this Ensemble")
@@ -22,7 +22,7 @@ export function registerRunbook(program: Command, deps: CommandDeps): void {
   addExamples(
     command,
     ["runbook", "List the alerts"],
-    ["runbook EnsembleHasNoLeader", "Read what to do about one"],
+    ["runbook EnsembleHasNoLeader", "Print one runbook"],
     ["runbook disk-full --kubernetes prod/zk --pod zk-1", "Get commands that are ready to paste"],
   );
 }

@@ -53,7 +53,7 @@ function chooseAlert(name: string): Alert {
   throw new EnsembleError("usage", `Several alerts match '${name}': expected one of ${names}`);
 }
 
-/** The values go into commands that people paste, so they must mean nothing to a shell. */
+/** The values go into commands that users paste, so they must be shell-safe. */
 function readContext({ server, kubernetes, pod }: RunbookFlags): RunbookContext {
   if (kubernetes === undefined && pod === undefined) {
     if (server === undefined) return {};

@@ -11,7 +11,7 @@ const WAIT_MS_MAX = 24 * 86_400_000;
 export function checkCall({ path, command, flags }: ScriptCall, args: readonly string[]): void {
   const problem = path === "/" ? "it is the root" : pathProblem(path);
   if (problem !== undefined) {
-    const expected = "expected a node of its own, such as /locks/report";
+    const expected = "expected a dedicated znode, such as /locks/report";
     throw new EnsembleError("usage", `Cannot use the path '${path}': ${problem}; ${expected}`);
   }
   // Without the separator, `lock /a grep -s x` would lose its `-s x`.

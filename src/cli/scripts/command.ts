@@ -11,8 +11,8 @@ import type { ElectFlags, LockFlags, RunOnceFlags, ScriptDeps } from "./script-d
 const EXIT_CODES = `
 Exit codes:
   the command's own, or 128 + the signal that ended it
-  124  the time of --wait is over
-  125  the lock was lost, no server serves, or the command line is wrong
+  124  --wait timed out
+  125  the lock was lost, no server is serving, or the command line is invalid
   126  the command cannot be run
   127  the command was not found`;
 
@@ -23,9 +23,9 @@ export function registerScripts(program: Command, deps: ScriptDeps): void {
 }
 
 function registerLock(program: Command, deps: ScriptDeps): void {
-  const lock = addScriptCommand(program, "lock", "the lock's node")
+  const lock = addScriptCommand(program, "lock", "the lock's znode")
     .description("run a command while holding a lock; without one, hold it until a signal")
-    .option("--holders <count>", "how many may hold the lock at once", "1")
+    .option("--holders <count>", "maximum number of concurrent holders", "1")
     .addOption(layoutOption("curator", "kazoo"))
     .action(async (path: string, command: string[], flags: LockFlags) => {
       const { runLock } = await import("./run-lock.ts");
@@ -40,8 +40,8 @@ function registerLock(program: Command, deps: ScriptDeps): void {
 }
 
 function registerElect(program: Command, deps: ScriptDeps): void {
-  const elect = addScriptCommand(program, "elect", "the election's node")
-    .description("run a command while this host leads, or print who leads")
+  const elect = addScriptCommand(program, "elect", "the election's znode")
+    .description("run a command while elected leader, or print the current leader")
     .addOption(lookOption("--observe", "print the leader, and a line at each change"))
     .addOption(lookOption("--status", "print the leader once; exit with 1 if none", "observe"))
     .addOption(layoutOption("curator", "curator-selector", "kazoo"))
@@ -52,16 +52,16 @@ function registerElect(program: Command, deps: ScriptDeps): void {
   addExamples(
     addSharedOptions(elect),
     ["elect /elections/cron --id web-1 -- ./scheduler", "Run the scheduler on one host"],
-    ["elect /elections/cron --observe", "Follow who leads"],
+    ["elect /elections/cron --observe", "Watch for leader changes"],
   );
 }
 
 function registerRunOnce(program: Command, deps: ScriptDeps): void {
-  const once = addScriptCommand(program, "run-once", "the node that keeps the result")
+  const once = addScriptCommand(program, "run-once", "the znode that stores the result")
     .description("run a command on one host; the others wait and exit with its code")
     .option("--retry", "run the command again if the last run failed or was interrupted")
     .addOption(lookOption("--status", "print the state of the last run", "retry", "reset"))
-    .addOption(new Option("--reset", "forget the last run").conflicts("retry"))
+    .addOption(new Option("--reset", "clear the recorded result").conflicts("retry"))
     .action(async (path: string, command: string[], flags: RunOnceFlags) => {
       const { runOnce } = await import("./run-once.ts");
       await runOnce({ path, command, flags }, deps);
@@ -82,7 +82,7 @@ function addScriptCommand(program: Command, name: string, path: string): Command
     .argument("<path>", path)
     .argument("[command...]", "a program and its arguments; it gets $ENSEMBLE_LOCK_TOKEN")
     .option("-w, --wait <duration>", "give up after this time, such as 30s or 0 (default: never)")
-    .option("--id <name>", "the name that others see (default: the host's name)");
+    .option("--id <name>", "name shown to other contenders (default: the hostname)");
 }
 
 function addSharedOptions(command: Command): Command {
@@ -95,7 +95,7 @@ function lookOption(flag: string, description: string, ...conflicts: readonly st
 }
 
 function layoutOption(...names: readonly string[]): Option {
-  return new Option("--layout <library>", "share the nodes with this library's recipe")
+  return new Option("--layout <library>", "use the znode layout of this library's recipe")
     .choices(names)
     .default("curator");
 }

@@ -29,8 +29,8 @@ export async function runElect(call: ScriptCall<ElectFlags>, deps: ScriptDeps): 
 /** Prints each leader until a signal. */
 async function observe(run: ScriptRun, election: Election, path: string): Promise<number> {
   const forget = run.client.onState((state) => {
-    if (state === "disconnected") run.output.remark("No server: the last line may be out of date");
-    if (state === "connected") run.output.remark("Connected again");
+    if (state === "disconnected") run.output.remark("Disconnected: the last line may be stale");
+    if (state === "connected") run.output.remark("Reconnected");
   });
   try {
     for await (const leader of election.leaders({ signal: run.stop })) {

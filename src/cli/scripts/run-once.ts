@@ -75,7 +75,7 @@ async function runAndRecord(job: Job, hold: Hold, last: Run | null): Promise<num
   const ended = { ...started, endedAt: now(), exitCode };
   if (!(await record.write(hold, ended))) {
     const loss = describeLoss(path, hold.signal.reason);
-    const fate = `The command ended with code ${exitCode}, but the record may lack that`;
+    const fate = `The command exited with code ${exitCode}, but this may not have been recorded`;
     throw new ScriptError("failed", `${loss}. ${fate}: see --status`);
   }
   printResult(job, ended, true);
@@ -137,7 +137,7 @@ function printState({ path, run }: Job, state: State, last: Run | null): void {
 function describe(path: string, state: State, last: Run | null): string {
   if (last === null) return `'${path}' has not run`;
   const host = showId(last.id);
-  if (state === "running") return `'${path}' runs on ${host} since ${last.startedAt}`;
+  if (state === "running") return `'${path}' has been running on ${host} since ${last.startedAt}`;
   if (last.endedAt === null) {
     return `'${path}' was interrupted: ${host} started it at ${last.startedAt} and left no result`;
   }

@@ -29,7 +29,7 @@ export class RunRecord {
     if (node === null) return null;
     const run = parseRun(Buffer.from(node.data ?? "").toString());
     if (run !== null) return run;
-    throw new ScriptError("failed", `'${this.#path}' is no record of run-once: use another path`);
+    throw new ScriptError("failed", `'${this.#path}' is not a run-once record: use another path`);
   }
 
   /** Replaces the record, or deletes it for null. Returns false if the hold has ended. */

@@ -8,7 +8,7 @@ export interface ScriptDeps extends CommandDeps {
   readonly host: string;
   /** The words of the command line after the program's name. */
   readonly args: readonly string[];
-  /** The words that start the watchdog's process. */
+  /** The command line that starts the watchdog's process. */
   readonly watchdog: readonly [string, ...string[]];
   /** Calls the handler at each signal that is meant for a command, from now on. */
   readonly onRelayedSignal: (handler: (signal: NodeJS.Signals) => void) => void;

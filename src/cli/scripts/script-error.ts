@@ -9,7 +9,7 @@ import type { Outcome } from "../../system/watchdog/index.ts";
 export class ScriptError extends CodedError<"timedOut" | "failed" | "cannotRun" | "notFound"> {
   override readonly name = "ScriptError";
 
-  /** Gives the code 125 to failures of servers and files. Errors of usage and bugs stay. */
+  /** Maps server and file errors to exit code 125. Usage errors and bugs pass through. */
   static from(error: unknown): unknown {
     const code = errnoOf(error);
     if (!(error instanceof Error) || code === undefined || code.startsWith("ERR_")) return error;
@@ -40,19 +40,19 @@ export function exitCodeOfOutcome(
   }
 }
 
-/** Returns a sentence about a hold that has ended, or whose lease was not renewed in time. */
+/** Returns a message about a hold that has ended, or whose lease was not renewed in time. */
 export function describeLoss(path: string, loss: unknown): string {
   const reason = hasCode(loss, "noNode")
-    ? "somebody deleted this holder's node"
+    ? "this holder's znode was deleted"
     : "the session was not confirmed in time (no server served, or this process was paused)";
   return `Lost '${path}': ${reason}`;
 }
 
 function startFailure(program: string, errno: string): ScriptError {
   if (errno === "ENOENT") {
-    const hint = program.includes(" ") ? "; for a line of shell, write: -- sh -c '…'" : "";
+    const hint = program.includes(" ") ? "; for a shell command, use: -- sh -c '…'" : "";
     return new ScriptError("notFound", `Cannot run '${program}': not found${hint}`);
   }
-  const reason = errno === "EACCES" ? "it is not an executable file" : `the system says ${errno}`;
+  const reason = errno === "EACCES" ? "it is not an executable file" : `error ${errno}`;
   return new ScriptError("cannotRun", `Cannot run '${program}': ${reason}`);
 }

@@ -56,7 +56,7 @@ export class ScriptRun {
       if (run !== undefined && run.#command !== null) run.#command.signal(signal);
       else if (STOP_SIGNALS.has(signal)) stopping.abort(signal);
     });
-    // The reader of the output has left, as `head` does.
+    // The reader closed the pipe, as `head` does.
     deps.stdout.on("error", () => stopping.abort("SIGPIPE"));
     deps.stderr.on("error", () => undefined);
     const { signal } = stopping;
@@ -82,16 +82,16 @@ export class ScriptRun {
     // Even a hold that may be lost keeps its node until the command is gone.
     if (hold !== null) return Hold.lend(hold);
     if (waitMs === 0)
-      throw new ScriptError("timedOut", `Cannot get '${path}': ${await obstacle()}`);
-    // Cron would mail the line.
+      throw new ScriptError("timedOut", `Cannot acquire '${path}': ${await obstacle()}`);
+    // Only on a terminal: cron would email this output.
     if (this.#deps.stderr.isTTY === true) {
       this.output.remark(`Waiting for '${path}': ${await obstacle()}`);
     }
     const late = await this.#within(waitMs, (signal) => contest.acquire({ signal }));
     if (late !== null) return Hold.lend(late.value);
-    const failure = `Cannot get '${path}' within ${String(flags.wait)}`;
+    const failure = `Cannot acquire '${path}' within ${String(flags.wait)}`;
     if (this.client.state !== "connected") {
-      throw new ScriptError("failed", `${failure}: no server serves; see 'ensemble status'`);
+      throw new ScriptError("failed", `${failure}: no server is serving; see 'ensemble status'`);
     }
     throw new ScriptError("timedOut", `${failure}: ${await obstacle()}`);
   }

@@ -39,7 +39,7 @@ export function registerServer(program: Command, deps: ServerDeps): void {
     .helpGroup("Run:")
     .description("run one server from a ZooKeeper configuration file")
     .argument("<file>", "configuration, such as zoo.cfg")
-    .option("--check", "validate the configuration, report what is open, and exit")
+    .option("--check", "validate the configuration, print the safety report, and exit")
     .option(
       "-D <name=value>",
       "set a Java system property of ZooKeeper, like SERVER_JVMFLAGS and JVMFLAGS",
@@ -71,7 +71,7 @@ async function runServer(file: string, flags: ServerFlags, deps: ServerDeps): Pr
   await serve({ config, logger, stopWanted, readConfig }, deps);
 }
 
-/** A name may come later, as that of a pod does, so a server starts without it. */
+/** Only warns: a hostname, such as a pod's, may become resolvable after startup. */
 async function findUnknownHosts({ file, servers }: ServerConfig): Promise<string[]> {
   const { resolveHost } = await import("../../server/index.ts");
   const lookups = [...servers.values()].flatMap(({ sid, addresses }) =>

@@ -12,7 +12,7 @@ export function loadLaunched(
 ): { config: ServerConfig; readConfig: () => ServerConfig } {
   const launch = readLaunch(file, deps.env, properties);
   const names = [...imageVariables(deps.env).keys()].join(", ");
-  const why = "this server reads its file; 'ensemble container' takes the variables of images";
+  const why = "this server reads its file; only 'ensemble container' reads image variables";
   const unread = names === "" ? [] : [generalWarning("launcher", `${names}: no effect: ${why}`)];
   const source = { ...launch, warnings: [...(launch.warnings ?? []), ...unread] };
   return {

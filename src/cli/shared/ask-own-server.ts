@@ -5,14 +5,14 @@ import type { ServerAddress, TlsOptions } from "../../client/index.ts";
 import type { ServerConfig } from "../../config/index.ts";
 import { clientKeyIn, storeOf } from "../../server/tls/store.ts";
 
-/** A probe has a time limit of its own; this one ends a question that nobody waits for. */
+/** Probes have their own timeouts; this one ends a query that its caller has abandoned. */
 const ANSWER_MS_MAX = 10_000;
 
 export interface OwnPort extends ServerAddress {
   readonly hasTls: boolean;
 }
 
-/** Returns the port for clients, the plain one if possible; null if there is none. */
+/** Returns the client port, the plain one if possible; null if there is none. */
 export function ownPortOf(config: ServerConfig): OwnPort | null {
   const isPlain = config.clientPort !== null;
   const port = config.clientPort ?? config.secureClientPort;
@@ -22,7 +22,7 @@ export function ownPortOf(config: ServerConfig): OwnPort | null {
   return { host: host === null || isWildcard(host) ? "localhost" : host, port, hasTls };
 }
 
-/** Asks by `srvr`, which every server allows. With TLS, it shows the server's own certificate. */
+/** Sends `srvr`, which is always allowed. With TLS, presents the server's own certificate. */
 export function askOwnServer(
   config: ServerConfig,
   port: OwnPort,
@@ -32,7 +32,7 @@ export function askOwnServer(
   const keyStore = config.tls?.keyStore ?? null;
   const tls: TlsOptions & { readonly rejectUnauthorized: boolean } = {
     ...(keyStore !== null && clientKeyIn(storeOf(keyStore), [])),
-    // The question has no secret, and a certificate seldom names localhost.
+    // The request contains no secret, and certificates seldom cover localhost.
     rejectUnauthorized: false,
   };
   return askServer(port, { tls, timeoutMs });

@@ -1,4 +1,4 @@
-/** Examples of commands. They appear in `--help` and on the generated page of commands. */
+/** Examples of commands. They appear in `--help` and on the generated command reference. */
 import type { Command } from "commander";
 
 /** A command line without the program's name, and what it does. */

@@ -2,7 +2,7 @@
 import { Help, type Command, type Option } from "commander";
 
 /** The order of the groups of commands, and of options. Other headings come in between. */
-const FIRST = ["Options:", "Run:", "Look:", "Data:", "Scripts:", "Backup:"];
+const FIRST = ["Options:", "Run:", "Inspect:", "Data:", "Scripts:", "Backup:"];
 const LAST = ["Server:", "Output:", "Access:", "Access (source):", "Access (target):"];
 
 /** Sets the layout for a program, and for the commands that are added to it later. */

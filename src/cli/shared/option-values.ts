@@ -1,4 +1,4 @@
-/** Reads numbers, times and durations from options. A wrong value is an error of usage. */
+/** Reads numbers, times and durations from options. A wrong value is a usage error. */
 import { InvalidArgumentError } from "commander";
 import { parseDuration, parseTime, wrongValue, parsePort, PORT_MAX } from "../../base/index.ts";
 
@@ -35,7 +35,7 @@ export function readPort(option: string, text: string): number {
   throw wrongValue(option, text, `a port up to ${PORT_MAX}, or 0 for any free one`);
 }
 
-/** Does the same as the parser of an option. */
+/** Like `readPort`, as a Commander argument parser. */
 export function portArgument(text: string): number {
   const port = parsePort(text, 0);
   if (port !== null) return port;

@@ -1,4 +1,4 @@
-/** Asks the other members before a step that is seldom meant while they serve. */
+/** Checks for serving members before an operation that is usually a mistake while they run. */
 import { createInterface } from "node:readline";
 import { EnsembleError, isLoopback, isWildcard } from "../../base/index.ts";
 import type { ServerConfig } from "../../config/index.ts";
@@ -12,16 +12,16 @@ const ANSWER_MS_MAX = 3000;
 const TASKS = {
   restore: {
     effect:
-      "One lost disk needs no restore: start its server with empty folders, and the leader sends " +
-      "it all data. With restored data, an Ensemble server stays out until a majority has it, " +
+      "One lost disk needs no restore: start its server with empty directories to sync from the " +
+      "leader. A restored Ensemble server does not join until a majority has the restored data, " +
       "which then replaces their data. One restored ZooKeeper server can erase their writes",
     question: "Restore this server anyway?",
     refusal: "Nothing was restored",
   },
   recover: {
     effect:
-      "An ensemble that serves needs no recovery: start this server as it is. After a recovery " +
-      "it would lead a second history beside theirs, and both would take writes",
+      "A serving ensemble needs no recovery: start this server as it is. A recovery would cause " +
+      "split brain, with two diverging histories that both accept writes",
     question: "Recover from this server anyway?",
     refusal: "Nothing was changed",
   },
@@ -64,7 +64,7 @@ export async function askToGoOn(
 export async function refuseBesideSurvivor(config: ServerConfig): Promise<void> {
   const { servers, myId } = config;
   if (config.reconfigEnabled || servers.get(myId ?? 0n)?.role !== "participant") return;
-  // The server reports a record that it cannot read.
+  // Ignore an unreadable record: server startup reports it.
   const volume = await peekVolume(config).catch(() => null);
   if (volume?.branch?.origin?.cause !== "recovery") return;
   const others = [...servers.values()].filter(({ sid }) => sid !== myId);
@@ -77,8 +77,8 @@ export async function refuseBesideSurvivor(config: ServerConfig): Promise<void> 
       if (branch?.isAlone !== true || historyId !== volume.historyId) return;
       throw new EnsembleError(
         "refused",
-        `Cannot start as a voter: server ${other.sid} still leads as the only voter, since its ` +
-          "recovery. Stop ALL servers, give each the list with all voters, and start them",
+        `Cannot start as a voter: server ${other.sid} still leads as the only voter after its ` +
+          "recovery. Stop ALL servers, configure the full voter list on each, and start them",
       );
     }),
   );
@@ -88,13 +88,13 @@ async function isServing(config: ServerConfig, other: ServerSpec): Promise<boole
   const port = clientPortOf(config, other);
   const answer = port === null ? null : await askOwnServer(config, port, ANSWER_MS_MAX);
   if (answer?.ok === true) return ![null, "read-only"].includes(answer.value.mode);
-  // Its port for clients is unknown, or lets us not in. So it counts if it runs.
+  // The client port is unknown or rejects us, so fall back to probing the election port.
   const { probePort } = await import("../../server/index.ts");
   const ports = other.addresses.map(({ host, electionPort }) => probePort(host, electionPort));
   return (await Promise.all(ports)).includes("open");
 }
 
-/** A member whose line has no port for clients is likely to have the same one as this member. */
+/** A member whose line has no client port is likely to have the same one as this member. */
 function clientPortOf(config: ServerConfig, other: ServerSpec): OwnPort | null {
   const { clientAddress, secureClientAddress, addresses } = other;
   const given = clientAddress ?? secureClientAddress;

@@ -71,7 +71,7 @@ async function* inUtf8(
   for await (let chunk of input) {
     if (head !== null) {
       head = Buffer.concat([head, chunk]);
-      // Only these bytes can begin a mark, and that of UTF-32 has four.
+      // Only these bytes can start a byte order mark, which is up to four bytes (UTF-32).
       if (head.length < 4 && (head[0] ?? 0xff) >= 0xfe) continue;
       if (isUtf16(head)) {
         if (head.readUInt16LE(2) === 0) throw failure("UTF-32");

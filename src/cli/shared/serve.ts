@@ -21,7 +21,7 @@ export interface RunningServer {
   reload(): unknown;
   /** Returns the most memory that this server's data may take. */
   dataBytesMax(): number;
-  /** Stops the server in an orderly way. */
+  /** Stops the server gracefully. */
   stop(options?: StopOptions): Promise<void>;
   /** Resolves when the server has stopped; rejects when it cannot continue. */
   readonly done: Promise<void>;
@@ -64,7 +64,7 @@ export function addServeOptions(command: Command): Command {
     .addOption(logLevelOption())
     .option(
       "--stop-on-stdin-end",
-      "stop at the end of standard input, which ends with the parent process",
+      "stop when standard input closes, as it does when the parent process exits",
     );
 }
 

@@ -27,8 +27,7 @@ export function parseAcl(text: string, tolerate: ShellContext["tolerate"]): Acl[
     let perms = 0;
     for (const letter of entry.slice(idEnd + 1)) {
       const bit = permLetters.find(([name]) => name === letter)?.[1];
-      if (bit === undefined)
-        complain("A letter", `'${entry}': '${letter}' is no letter of 'cdrwa'`);
+      if (bit === undefined) complain("A letter", `'${entry}': '${letter}' is not one of 'cdrwa'`);
       else perms |= bit;
     }
     const id = { scheme: entry.slice(0, schemeEnd), id: entry.slice(schemeEnd + 1, idEnd) };

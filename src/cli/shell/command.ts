@@ -34,7 +34,7 @@ export function registerShell(program: Command, deps: CommandDeps): void {
 
 function defineShell(command: Command, run: RunShell): void {
   command
-    .description("read and change the nodes of a running ensemble")
+    .description("read and modify znodes in a running ensemble")
     .helpGroup("Data:")
     .argument("[command...]", "run this command and exit; without it, start an interactive shell")
     .option("-r, --read-only", "also accept a read-only server without a quorum")
@@ -48,8 +48,8 @@ function defineShell(command: Command, run: RunShell): void {
     command,
     ["shell -s zk1:2181,zk2:2181", "Type commands; Tab completes them"],
     ["shell tree -L 2 /", "Show the first two levels of the tree"],
-    ["shell find / --bytes '>500k' --sort bytes", "Find the largest nodes"],
-    ["shell --json get /app", "Print a node's data and stat for a program"],
+    ["shell find / --bytes '>500k' --sort bytes", "Find the largest znodes"],
+    ["shell --json get /app", "Print a znode's data and stat as JSON"],
   );
   const parseOptions = command.parseOptions.bind(command);
   command.parseOptions = (words) => parseOptions(respellOptions(words));
@@ -57,12 +57,12 @@ function defineShell(command: Command, run: RunShell): void {
 
 function defineWatch(command: Command, run: RunShell): void {
   command
-    .description("print a line for each change of a node, and run a command")
+    .description("print a line for each change of a znode, and run a command")
     .helpGroup("Data:")
-    .argument("<path>", "the node, which need not exist yet")
+    .argument("<path>", "the znode, which need not exist yet")
     .argument("[command...]", "after '--': run this after each change")
-    .option("-R, --recursive", "also watch everything below the node")
-    .option("--count <number>", "end after this many events")
+    .option("-R, --recursive", "also watch everything below the znode")
+    .option("--count <number>", "stop after this many events")
     .action(async (path: string, program: string[], flags: WatchFlags) => {
       const words = [
         ...(flags.recursive === true ? ["-R"] : []),
@@ -73,7 +73,7 @@ function defineWatch(command: Command, run: RunShell): void {
   addOutputOptions(addServerOptions(command));
   addExamples(
     command,
-    ["watch -R /services", "Follow everything below a node"],
-    ["watch /app/config -- systemctl reload app", "Reload a service when its node changes"],
+    ["watch -R /services", "Follow everything below a znode"],
+    ["watch /app/config -- systemctl reload app", "Reload a service when its znode changes"],
   );
 }

@@ -21,7 +21,7 @@ export const fromFileFlag: ShellFlag = {
 export async function readData({ deps, isSingle }: ShellContext, file: string): Promise<Buffer> {
   if (file !== "-") return readUserBytes(file, TXN_BYTES_MAX);
   if (!isSingle) {
-    throw new EnsembleError("usage", "Cannot read data from standard input: it has the commands");
+    throw new EnsembleError("usage", "Cannot read data from standard input: it supplies commands");
   }
   return readStream(deps.stdin, TXN_BYTES_MAX, "it").catch((error: unknown) => {
     throw FileError.from(error, "read", "standard input");

@@ -7,7 +7,7 @@ import type { ShellContext } from "./shell-context.ts";
 export const toFlag: ShellFlag = {
   name: "--to",
   value: "servers",
-  text: "the target is on these servers, which get the shell's options for TLS and logins",
+  text: "target servers; uses the shell's TLS and authentication options",
 };
 
 /** Runs `work` with a client of the servers that `--to` names, or else with the shell's client. */

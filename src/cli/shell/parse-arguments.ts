@@ -132,7 +132,7 @@ function meetFurtherWords(
 
 /**
  * Whether the line meant the surplus words to be a part of `word`, by the quoting of a Unix shell.
- * To ignore them would store a damaged value.
+ * To ignore them would store a corrupt value.
  */
 function isCutOff(word: string, further: readonly string[]): boolean {
   const isOpen = (quote: string): boolean =>

@@ -16,7 +16,7 @@ export async function runProgram(
       spawn(file, args, options)
         .once("error", reject)
         .once("close", (code, signal) => {
-          resolve(code === 0 ? null : `ended with ${signal ?? `exit code ${code ?? ""}`}`);
+          resolve(code === 0 ? null : `failed with ${signal ?? `exit code ${code ?? ""}`}`);
         });
     });
   } catch (error) {

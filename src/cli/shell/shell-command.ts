@@ -52,7 +52,7 @@ export const dryRunFlag: ShellFlag = {
   text: "print what would be done, and change nothing",
 };
 
-/** A usage leaves a longer list of flags to the help. */
+/** Longer flag lists appear as `[flags]` in the usage line. */
 const FLAGS_WIDTH_MAX = 85;
 
 /** Returns the usage of a command, for example "get [-s] [-w] path". */

@@ -29,7 +29,7 @@ export function createOutput({ session, deps }: ShellSetting, flags: OutputFlags
     },
     remark: (line) => output.remark(textFor(stderr, line)),
     printEvent: (event: WatchEvent) => {
-      // When the user ends the session, the end of its watches is no news.
+      // Do not report lost watches when the user closed the session.
       const isNews = event.type !== "watchLost" || session.isLost;
       if (!session.printsWatches || !isNews) return;
       show({ event: event.type, path: event.path }, () => formatEvent(event));

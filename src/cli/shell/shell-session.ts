@@ -23,7 +23,7 @@ export class ShellSession {
   currentPath: string | null = null;
   /** Whether a mark such as `\u{202e}` in a path stands for its character, as `ls` shows it. */
   readsMarks = false;
-  /** Ends the running command in good order, if that command handles Ctrl-C itself. */
+  /** Ends the running command gracefully, if that command handles Ctrl-C itself. */
   stopCommand: (() => void) | undefined;
   /** Resolves when a session ends that nobody closed. */
   readonly lost: Promise<void>;

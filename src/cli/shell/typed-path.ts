@@ -13,7 +13,7 @@ export interface TypedWord {
   readonly text: string;
 }
 
-/** Writes hidden characters as marks. A name that only looks like a mark gets one of its own. */
+/** Escapes invisible characters, and any literal text that looks like such an escape. */
 export function markPath(path: string): string {
   return markHidden(path.replace(MARK, (mark) => markOf("\\") + mark.slice(1)));
 }

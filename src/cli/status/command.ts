@@ -10,30 +10,30 @@ import type { StatusFlags } from "./run.ts";
 
 export function registerStatus(program: Command, deps: CommandDeps): void {
   const status = addMemberCommand(program, "status")
-    .summary("show whether an ensemble is well, and what to do next")
+    .summary("show an ensemble's health and suggest next steps")
     .description(
-      "Show whether an ensemble is well, and what to do next. One server's address is enough.\n" +
-        "Exit code: 0 well, 1 degraded or turned away, 4 down or out of reach.",
+      "Show an ensemble's health and suggest next steps. One server's address is enough.\n" +
+        "Exit code: 0 healthy, 1 degraded or access denied, 4 down or unreachable.",
     )
-    .option("-w, --watch", "keep looking, and print each change")
-    .option("--archiver <host:port>", "also check archivers, by their health ports; commas between")
+    .option("-w, --watch", "watch for changes")
+    .option("--archiver <host:port>", "also check these archiver health ports, comma-separated")
     .action(async (flags: StatusFlags & MemberFlags) => {
       const { showStatus } = await import("./run.ts");
       await showStatus(await targetOf(flags), flags, deps);
     });
   addExamples(
     status,
-    ["status", "Look at the ensemble on this machine"],
+    ["status", "Check the local ensemble"],
     ["status -s zk1:2181,zk2:2181,zk3:2181 --watch", "Follow a restart or a repair"],
-    ["status --json | jq .mayFail", "Ask how many more servers may fail"],
+    ["status --json | jq .mayFail", "Print how many more failures it tolerates"],
   );
   const top = addMemberCommand(program, "top")
-    .summary("show which paths and clients make the load")
+    .summary("show the busiest paths and clients")
     .description(
-      "Show which paths and clients make the load, over all servers.\n" +
+      "Show the busiest paths and clients across all servers.\n" +
         "Keys: p paths, c clients, q quit.",
     )
-    .option("--once", "measure for a second, print, and end")
+    .option("--once", "print a one-second sample and exit")
     .action(async (flags: TopFlags & MemberFlags) => {
       const { showTop } = await import("../top/run.ts");
       await showTop(await targetOf(flags), flags, deps);
@@ -51,9 +51,9 @@ export function registerStatus(program: Command, deps: CommandDeps): void {
 }
 
 /** Adds a command that asks all members, with the options for that. */
-export function addMemberCommand(program: Command, name: string, group = "Look:"): Command {
+export function addMemberCommand(program: Command, name: string, group = "Inspect:"): Command {
   const command = program.command(name).helpGroup(group);
   addServerOptions(command, { timeoutMs: 2000, sessionTimeoutMs: 4000 });
-  command.option("--admin-port <port>", "the servers' admin port; Ensemble's servers report it");
+  command.option("--admin-port <port>", "the servers' admin port (auto-detected for Ensemble)");
   return addOutputOptions(command);
 }

@@ -12,7 +12,7 @@ export const STATE_TONES = {
   down: "bad",
   unknown: "warning",
 } as const;
-const heading = ["ID", "ROLE", "SERVER", "STATE", "ZXID", "LAG", "WRITE P99", "SYNC", "CLIENTS"];
+const heading = ["ID", "ROLE", "SERVER", "STATE", "ZXID", "LAG", "WRITE P99", "FSYNC", "CLIENTS"];
 
 export function formatStatus(status: Status, paint: Paint): string[] {
   const { state, ensemble, reason, members, unknown, next } = status;
@@ -63,7 +63,7 @@ function formatVersions(members: readonly MemberStatus[]): string[] {
   const groups = [...Map.groupBy(known, ({ version }) => nameVersion(version ?? ""))];
   if (groups.length < 2) return groups.map(([version]) => `Version: ${version}`);
   const parts = groups.map(([one, some]) => `${one} on ${some.map(({ name }) => name).join(", ")}`);
-  return [`A roll is in progress: ${parts.join("; ")}`];
+  return [`Rolling upgrade in progress: ${parts.join("; ")}`];
 }
 
 function nameVersion(text: string): string {

@@ -27,12 +27,12 @@ const AUTH_WARNING =
 export function registerSubtree(program: Command, deps: CommandDeps): void {
   const live = program
     .command("export")
-    .description("write a node and everything below it as text, from now or from the past")
+    .description("export a subtree as text, live or from a point in time")
     .helpGroup("Data:")
-    .argument("<path>", "the node")
+    .argument("<path>", "the znode")
     .option(
       "--exact",
-      "one moment, with containers and TTL nodes; reads all data, as a backup does",
+      "consistent snapshot with container and TTL types; reads all data, like a backup",
     )
     .option("--id <id>", "with --exact: server id for a quorum port (default: a free one)")
     .option("--archive <archive>", "read an archive or a server's dataDir, not running servers")
@@ -53,9 +53,9 @@ export function registerSubtree(program: Command, deps: CommandDeps): void {
 function registerArchiveExport(backup: Command, deps: CommandDeps): void {
   const command = backup
     .command("export")
-    .description("write a node and everything below it as text")
+    .description("export a subtree from an archive as text")
     .argument("<archive>", `${ARCHIVE}; or the dataDir of a server`)
-    .argument("<path>", "the node")
+    .argument("<path>", "the znode")
     .action(async (archive: string, root: string, flags: ArchiveExportFlags) => {
       const { runArchiveExport } = await import("./run-export.ts");
       await runArchiveExport(archive, root, flags, deps);
@@ -67,19 +67,19 @@ function registerArchiveExport(backup: Command, deps: CommandDeps): void {
 }
 
 function registerImport(program: Command, deps: CommandDeps): void {
-  const onlyMissing = new Option("--only-missing", "leave the data and ACLs of nodes that exist");
+  const onlyMissing = new Option("--only-missing", "leave existing znodes unchanged");
   const command = program
     .command("import")
-    .description("bring back what 'ensemble export' has written, into running servers")
+    .description("import an exported subtree into a running ensemble")
     .helpGroup("Data:")
     .argument("<file>", "the file; - for standard input")
-    .option("--to <path>", "import it as this node, instead of where it was")
+    .option("--to <path>", "import at this path instead of the original one")
     .option("--dry-run", "print the changes, and change nothing")
     .addOption(onlyMissing.conflicts(["deleteExtra", "allowOpen"]))
-    .option("--delete-extra", "delete nodes that the file does not have")
+    .option("--delete-extra", "delete znodes that are not in the file")
     .option("--allow-open", "copy open ACLs even to znodes that ensemble.acl.inherit protects")
-    .option("--raise-max <count>", "the most sequence numbers to skip below one node", "1000000")
-    .option("--no-counters", "leave the counters of sequential nodes")
+    .option("--raise-max <count>", "maximum sequence numbers to skip per parent znode", "1000000")
+    .option("--no-counters", "do not advance sequence counters")
     .action(async (file: string, flags: ImportFlags) => {
       const { runImport } = await import("./run-import.ts");
       await runImport(file, flags, deps);
@@ -87,7 +87,7 @@ function registerImport(program: Command, deps: CommandDeps): void {
   addExamples(
     withConnection(addOutputOptions(command), deps),
     ["import app.jsonl -s zk1:2181 --dry-run", "See what would change"],
-    ["import app.jsonl -s zk1:2181 --only-missing", "Bring deleted nodes back"],
+    ["import app.jsonl -s zk1:2181 --only-missing", "Recover deleted znodes"],
   );
 }
 

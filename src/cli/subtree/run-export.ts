@@ -44,10 +44,10 @@ export async function runExport(
   }
   for (const option of ["time", "zxid", "before", "ensemble"] as const) {
     if (flags[option] === undefined) continue;
-    throw new SubtreeError("usage", `--${option} reads the past: expected --archive with it`);
+    throw new SubtreeError("usage", `--${option} requires --archive`);
   }
   if (flags.exact !== true && (flags.quorumTls ?? flags.quorumConfig) !== undefined) {
-    throw new SubtreeError("usage", "--quorum-tls and --quorum-config: expected --exact with them");
+    throw new SubtreeError("usage", "--quorum-tls and --quorum-config require --exact");
   }
   const subtree = await (flags.exact === true ? readExact : readByClient)(root, flags, deps);
   await write(subtree, flags, deps);
@@ -109,7 +109,7 @@ async function readByClient(root: string, flags: ExportFlags, deps: CommandDeps)
   }
 }
 
-/** Takes all data of one moment from a server, as a backup does, and the subtree out of it. */
+/** Takes a consistent snapshot from a server, as a backup does, and the subtree out of it. */
 async function readExact(root: string, flags: ExportFlags, deps: CommandDeps): Promise<Subtree> {
   const { clock, env } = deps;
   const { server, id } = flags;
@@ -146,7 +146,9 @@ async function write(
   const left = ephemeralCount === 0 ? "" : `, without ${ephemeralCount} ephemeral`;
   const remarks = [`Exported ${nodes.length} nodes at ${formatHex(zxid)}${left}`];
   if (!isConsistent && flags.force !== true) {
-    remarks.push("The nodes are not all of one moment, because others kept writing: see --exact");
+    remarks.push(
+      "The export is not a consistent snapshot because of concurrent writes: use --exact",
+    );
   }
   if (!hasKinds) {
     remarks.push("Containers and TTL nodes look persistent to a client: see --exact");

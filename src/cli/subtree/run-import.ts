@@ -52,7 +52,7 @@ export async function runImport(
     const { created, changed, deleted, unchanged, extra, usedUp, keptAcls } = plan;
     for (const path of usedUp) {
       const again = "new sequential children get lower numbers than the old ones";
-      output.remark(`warning: the counter of '${path}' was used up, and begins again: ${again}`);
+      output.remark(`warning: the counter of '${path}' was exhausted and restarts: ${again}`);
     }
     if (keptAcls > 0) {
       const znodes = keptAcls === 1 ? "znode" : "znodes";
@@ -101,6 +101,6 @@ function summarise(
 ): string[] {
   const { dryRun, created, changed, deleted, unchanged, extra } = result;
   const changes = `${created} created, ${changed} changed, ${deleted} deleted`;
-  const stay = extra === 0 ? "" : `; ${extra} that the file does not have stay`;
+  const stay = extra === 0 ? "" : `; ${extra} kept that are not in the file`;
   return [`${dryRun ? "Would import" : "Imported"}: ${changes}, ${unchanged} unchanged${stay}`];
 }

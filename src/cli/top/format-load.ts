@@ -58,7 +58,7 @@ function formatTotals(load: Load): string[] {
     `${serving} of ${servers} serving`,
     ...(leader === null ? [] : [`leader ${leader}`]),
     `write ${orDash(writeMeanMs, formatDuration)}`,
-    `sync ${orDash(syncMeanMs, formatDuration)}`,
+    `fsync ${orDash(syncMeanMs, formatDuration)}`,
     `outstanding ${formatCount(outstanding)}`,
   ];
   const rates = [

@@ -1,12 +1,9 @@
-/**
- * Takes over a terminal: its second screen, without a cursor, with keys as they are pressed.
- * `close` gives the terminal back as it was.
- */
+/** Switches a terminal to the alternate screen in raw mode. `close` restores it. */
 import { ReadStream } from "node:tty";
 import { stripVTControlCharacters } from "node:util";
 import type { CommandDeps } from "../shared/output/command-deps.ts";
 
-/** The second screen, no cursor, and no wrapping of long lines; then the opposite. */
+/** Alternate screen, hidden cursor, no line wrapping; `LEAVE` reverts them. */
 const ENTER = "\x1b[?1049h\x1b[?25l\x1b[?7l";
 const LEAVE = "\x1b[?7h\x1b[?25h\x1b[?1049l";
 const HOME = "\x1b[H";

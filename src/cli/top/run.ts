@@ -66,7 +66,7 @@ async function startMeasuring(
     const lines = last.flatMap(({ member, counters }) =>
       counters.ok ? [] : escapeLine(`  ${member.name}: ${counters.message}`),
     );
-    const first = "No server serves; 'status' shows the next step";
+    const first = "No server is serving; 'status' shows the next step";
     throw new EnsembleError("notServing", [first, ...lines].join("\n"));
   }
   return async () => {

@@ -16,7 +16,7 @@ export function registerUp(program: Command, deps: UpDeps): void {
     .description("run an ensemble on this machine from a YAML file, until Ctrl-C")
     .helpGroup("Run:")
     .argument("[file]", "YAML file with one Ensemble (default: three members)")
-    .option("--data-dir <folder>", "data folder (default: data/<namespace>/<name>)", parseFolder)
+    .option("--data-dir <dir>", "data directory (default: data/<namespace>/<name>)", parseFolder)
     .option(
       "--host <address>",
       "IP address of the client, admin and metrics ports; 0.0.0.0 for all (default: 127.0.0.1)",
@@ -24,17 +24,17 @@ export function registerUp(program: Command, deps: UpDeps): void {
     )
     .option(
       "--client-port-base <port>",
-      "client port of the first member; 0 for any free port (default: the last one, or 2181)",
+      "client port of the first member; 0 for any free port (default: last used, or 2181)",
       portArgument,
     )
     .option(
       "--admin-port-base <port>",
-      "admin port of the first member; 0 for any (default: the last ones, or from 8080)",
+      "admin port of the first member; 0 for any (default: last used, or from 8080)",
       portArgument,
     )
     .option(
       "--peer-port-base <port>",
-      "where to look for ports between members; 0 for any (default: the last ones, or 28880)",
+      "first port to try for peer traffic; 0 for any (default: last used, or 28880)",
       portArgument,
     )
     .option(
@@ -42,7 +42,7 @@ export function registerUp(program: Command, deps: UpDeps): void {
       `port of the web console; 0 for any (default: ${CONSOLE_PORT}, or any free one)`,
       portArgument,
     )
-    .addOption(new Option("--no-console", "run no web console").conflicts("consolePort"))
+    .addOption(new Option("--no-console", "disable the web console").conflicts("consolePort"))
     .option("--json", "print one JSON object per event")
     .action(async (named: string | undefined, flags: UpFlags) => {
       const { runUp } = await import("./run.ts");
@@ -52,16 +52,16 @@ export function registerUp(program: Command, deps: UpDeps): void {
     command,
     ["up", "Try three members on this machine"],
     ["up demo.yaml --client-port-base 0", "Run your own file, on any free ports"],
-    ["up --host 0.0.0.0 --json", "Serve from inside a container, and print events for a program"],
+    ["up --host 0.0.0.0 --json", "Run in a container, with JSON events"],
   );
 }
 
 /**
  * Refuses an empty name: a script with an unset variable would otherwise spread the data over its
- * working folder.
+ * working directory.
  */
 function parseFolder(text: string): string {
-  if (text === "") throw new InvalidArgumentError("Expected a folder.");
+  if (text === "") throw new InvalidArgumentError("Expected a directory.");
   return text;
 }
 

@@ -126,7 +126,7 @@ function followEdit(
 
 function refuseUnusedFields({ spec }: Ensemble, file: string): void {
   const problems = findUnusedFields(spec).map(
-    (field) => `${file}: ${field}: expected not to be set, as 'ensemble up' has no use for it yet`,
+    (field) => `${file}: ${field}: not supported by 'ensemble up' yet; remove it`,
   );
   if (problems.length > 0) throw new OperatorError("INVALID_OBJECT", problems);
 }
@@ -151,7 +151,7 @@ function showPath(folder: string, workingFolder: string): string {
 /**
  * Runs the web console beside the members of `ensemble up`, and prints its address.
  * The console starts only when the members serve, or have been failing to for a while. So it takes
- * neither their ports nor processor time from their start.
+ * neither their ports nor CPU time from their start.
  */
 function createUpConsole(
   { local, ensemble: { metadata }, folder }: Running,

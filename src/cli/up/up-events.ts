@@ -12,11 +12,9 @@ import type { Tell } from "./up-output.ts";
  */
 export function adviseOnCount(replicas: number): string[] {
   if (replicas % 2 !== 0 || replicas === 0) return [];
-  const survived = replicas / 2 - 1;
-  const less = `${replicas - 1} ${replicas === 2 ? "does" : "do"}`;
-  const loss = `the loss of ${survived === 0 ? "none" : String(survived)}`;
-  const more = `${replicas + 1} survive the loss of ${survived + 1}`;
-  return [`${replicas} members survive ${loss}, as ${less}; ${more}`];
+  const tolerated = `${replicas / 2 - 1} ${replicas === 4 ? "failure" : "failures"}`;
+  const more = `${replicas + 1} tolerate ${replicas / 2}`;
+  return [`${replicas} members tolerate ${tolerated}, the same as ${replicas - 1}; ${more}`];
 }
 
 /** Returns a warning if other machines may reach the members. */
@@ -51,7 +49,7 @@ function describeEvent(event: LocalEvent, hasServed: boolean): string[] {
     case "memberStopped":
       return [`${member} stopped`];
     case "memberFailed":
-      return [`${member} ended unexpectedly ${describeEnd(event)}`];
+      return [`${member} exited unexpectedly ${describeEnd(event)}`];
     case "roleChanged":
       if (!hasServed) return [];
       return [`${member} is ${ROLES[event.role] ?? event.role}`];
@@ -72,7 +70,7 @@ function describeEvent(event: LocalEvent, hasServed: boolean): string[] {
       return ["Still waiting for members:", ...members];
     }
     case "serving":
-      if (hasServed) return ["The quorum serves again", ...formatMembers(event.members)];
+      if (hasServed) return ["Quorum restored", ...formatMembers(event.members)];
       return [...formatTableAndAddress(event.members), "Press Ctrl-C to stop"];
     case "membersChanged":
       return formatTableAndAddress(event.members);
@@ -81,7 +79,7 @@ function describeEvent(event: LocalEvent, hasServed: boolean): string[] {
 
 export function describeConsoleEvent(event: ConsoleEvent): string {
   if (event.kind === "consoleListens") return `Console: ${event.address}`;
-  const what = event.hasListened ? "ended unexpectedly" : "cannot start";
+  const what = event.hasListened ? "exited unexpectedly" : "cannot start";
   const next = event.willRestart ? "Restarting it" : "The ensemble runs without it";
   return `The console ${what} ${describeEnd(event)}. ${next}`;
 }
@@ -122,7 +120,7 @@ function formatMembers(members: readonly MemberReport[]): string[] {
   return formatTable(["ID", "ROLE", "CLIENT ADDRESS", "ADMIN ADDRESS", "METRICS", "PID"], rows);
 }
 
-/** The flags of a shell may be meant for a ZooKeeper on the same machine, so members get none. */
+/** Members do not inherit JVM flags, which may be meant for a ZooKeeper on this machine. */
 export function adviseOnFlags(env: Variables): string[] {
   const known = findStrayProperties(env, []).filter(({ key }) => findConfigKey(key) !== null);
   return known.map(({ origin = "", key }) => `${origin}: -D${key} has no effect: use spec.config`);

@@ -19,7 +19,7 @@ export function createTell(
   };
 }
 
-/** Prints a sentence that is no event of its own. */
+/** Prints a message that is no event of its own. */
 export function note(tell: Tell, ...texts: string[]): void {
   for (const text of texts) tell({ kind: "note", text }, text);
 }

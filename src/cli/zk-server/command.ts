@@ -10,16 +10,14 @@ export function registerZkServer(program: Command, deps: ZkServerDeps): void {
   const command = program
     .command("zk-server")
     .helpGroup("Run:")
-    .description("start, stop or ask a server, with the words and exit codes of zkServer.sh")
+    .description("start, stop or query a server; compatible with zkServer.sh")
     .addArgument(new Argument("<action>", ACTIONS.join(", ")).choices(ACTIONS))
-    .argument("[file]", "configuration; without it, that of 'ensemble container'")
+    .argument("[file]", "configuration file (default: the one 'ensemble container' generates)")
     .addOption(
       new Option("--pid-file <file>", "default: zookeeper_server.pid in dataDir").env("ZOOPIDFILE"),
     )
     .addOption(
-      new Option("--log-dir <folder>", "for the log of 'start'; default: dataDir").env(
-        "ZOO_LOG_DIR",
-      ),
+      new Option("--log-dir <dir>", "for the log of 'start'; default: dataDir").env("ZOO_LOG_DIR"),
     );
   addExamples(
     command,

@@ -1,7 +1,6 @@
 /**
- * Carries out `ensemble zk-server`. Scripts search its output, so the lines are ZooKeeper's. A pid
- * file proves nothing, because its number may have been given out again: the server is the process
- * that runs on the configuration's data.
+ * Runs `ensemble zk-server`. Scripts parse its output, so it matches ZooKeeper's. The pid file is
+ * not trusted, because pids are reused: the server is the process that uses the data directory.
  */
 import { rmSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
@@ -30,7 +29,7 @@ export interface ZkServerDeps extends ServeDeps {
   readonly stderr: Screen;
   /** The name of this machine. */
   readonly host: string;
-  /** The words that start this program again. */
+  /** The command line that starts this program again. */
   readonly self: readonly string[];
   readonly setExitCode: (code: number) => void;
 }
@@ -83,7 +82,7 @@ export async function runAction(
   }
 }
 
-/** Reads only the data folder and, if it can, the client port of a file with a mistake. */
+/** Reads only `dataDir` and, if possible, the client port from an invalid configuration. */
 function readWhatStopNeeds(file: string): ServerConfig | null {
   for (const keys of [["dataDir", "clientPort", "clientPortAddress"], ["dataDir"]]) {
     try {
@@ -151,7 +150,7 @@ async function start(context: Context): Promise<boolean> {
 
 /** Starts `ensemble server` in a session of its own, and returns its process id. */
 async function spawnServer({ config, self, pidFile, env }: Context, log: string): Promise<number> {
-  // Of two starts at the same moment, only the one that gets the data may write the pid file.
+  // With concurrent starts, only the one that locks the data directory may write the pid file.
   const draft = `${pidFile}.${process.pid}`;
   writeAtomically(draft, "");
   try {
@@ -194,7 +193,7 @@ async function stop(context: Context): Promise<boolean> {
   return true;
 }
 
-/** Tells of a server of either kind on the data. One of another user shows only by its port. */
+/** Detects Ensemble or ZooKeeper on this data. Another user's is visible only by its port. */
 async function describeRunning(config: ServerConfig): Promise<string | null> {
   const pid = serverOnFolder(config.dataDir) ?? findProcess(config.dataDir)?.pid;
   if (pid !== undefined) return `already running as process ${pid}`;
@@ -228,7 +227,7 @@ function signal(pid: number, name: NodeJS.Signals | 0): string | null {
 function isAlive(pid: number): boolean {
   if (!(pid > 0) || signal(pid, 0) === "ESRCH") return false;
   try {
-    // A process that has ended stays until it is reaped, and many containers never do that.
+    // Treat zombies as dead: many containers never reap them.
     const status = readTextIfExists(`/proc/${pid}/status`) ?? "";
     return !/^State:\tZ/mu.test(status) || !/^Threads:\t1$/mu.test(status);
   } catch {

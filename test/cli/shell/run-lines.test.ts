@@ -109,7 +109,7 @@ describe("runCommand()", () => {
     await expect(run(shell, "deleteall --yes /", ...found)).rejects.toThrow(
       "it contains everything",
     );
-    await expect(run(shell, "deleteall /zookeeper")).rejects.toThrow("the servers need it");
+    await expect(run(shell, "deleteall /zookeeper")).rejects.toThrow("the path is reserved");
     const asked: string[] = [];
     const terminal = await bench({
       user: {
@@ -159,7 +159,7 @@ describe("runCommand()", () => {
     expect(shell.printed.filter((line) => line.length > 100)).toEqual([]);
     await run(shell, "help setAcl");
     expect(shell.printed).toContain("setAcl [-s] [-v aclVersion] [-R] path acl");
-    expect(shell.printed).toContain("  -v aclVersion  only if the node has this version");
+    expect(shell.printed).toContain("  -v aclVersion  only if the znode has this version");
   });
 });
 
@@ -229,7 +229,7 @@ describe("runLines()", () => {
     ["set /a hello world", "'world' is ignored: data with spaces needs quotes"],
     [
       "setAcl /a world:anyone:rx",
-      "A letter of the ACL is ignored: 'world:anyone:rx': 'x' is no letter of 'cdrwa'",
+      "A letter of the ACL is ignored: 'world:anyone:rx': 'x' is not one of 'cdrwa'",
     ],
   ])("after -server, <%s> runs as in zkCli, and says what is ignored", async (line, notice) => {
     const shell = await bench({ isScript: true, isZkCli: true });

@@ -137,7 +137,7 @@ test("behind a proxy, the console has its public name, a fixed token and a secur
   const words = ["console", "-s", ensemble.connectString(), "--port", port];
   const second = new CommandRun(".", ...words);
   expect(await second.exit).toBe(1);
-  expect(second.output).toContain("another program uses the port; choose one with --port");
+  expect(second.output).toContain("the port is in use; choose another with --port");
 
   const [free] = await findFreePorts(1);
   const flags = ["--port", String(free), "--public-url", PUBLIC_URL, "--login-token-file", file];

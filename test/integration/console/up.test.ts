@@ -94,7 +94,7 @@ describe.skipIf(!existsSync("/proc/self/status"))("the console of ensemble up", 
     process.kill(consolePidOf(run), "SIGKILL");
     await run.consoleAddress(from);
     expect(run.output.slice(from)).toBe(
-      `The console ended unexpectedly (SIGKILL). Restarting it\nConsole: ${address}\n`,
+      `The console exited unexpectedly (SIGKILL). Restarting it\nConsole: ${address}\n`,
     );
     await expectServedPage(address, "default/demo");
     const pids = [consolePidOf(run), member!.pid];
@@ -110,7 +110,7 @@ describe.skipIf(!existsSync("/proc/self/status"))("the console of ensemble up", 
     const { port } = other.address() as AddressInfo;
     const { run } = startUp("--console-port", String(port));
     const [line] = await run.match(/^The console .*\n/mu);
-    expect(line).toContain(`another program uses port ${port}; choose one with --console-port`);
+    expect(line).toContain(`port ${port} is in use; choose another with --console-port`);
     expect(line).toMatch(/^The console cannot start .* The ensemble runs without it\n/u);
     const [member] = await run.members();
     await using client = await connect(`127.0.0.1:${member!.port}`);

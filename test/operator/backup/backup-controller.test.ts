@@ -608,7 +608,7 @@ test("a restore that its archive cannot serve is refused, until it is changed", 
   create("EnsembleRestore", "undo", spec);
   const hasPod = (): boolean => server.get("deployments", "undo-restored") !== undefined;
   await until(hasPod);
-  const refusal = { archive: null, message: "expected one of them as --ensemble" };
+  const refusal = { archive: null, message: "select one with --ensemble" };
   const message = formatListing({ histories: [HISTORY], warnings: [] }, "default", refusal);
   const terminated = { exitCode: 2, message };
   run("undo-restored", { containerStatuses: [{ name: "backup", lastState: { terminated } }] });

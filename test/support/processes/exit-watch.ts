@@ -7,7 +7,7 @@ import type { ChildProcess } from "node:child_process";
 /** Node.js ends its report of an uncaught exception or an unhandled rejection with its version. */
 const UNCAUGHT = /(?:^| stderr F )Node\.js v\d+\.\d+\.\d+$/gmu;
 /** How `ensemble up` reports the exit of a member, as text and with `--json`. */
-const MEMBER_TEXT = /Member (\d+) ended unexpectedly \((.+?)\).*/gu;
+const MEMBER_TEXT = /Member (\d+) (?:ended|exited) unexpectedly \((.+?)\).*/gu;
 const MEMBER_JSON = /^\{.*"event":"memberFailed".*\}$/gmu;
 const CRASH_SIGNALS = new Set(["SIGILL", "SIGTRAP", "SIGABRT", "SIGBUS", "SIGFPE", "SIGSEGV"]);
 const DETAIL_LENGTH_MAX = 3000;

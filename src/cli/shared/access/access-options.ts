@@ -11,29 +11,29 @@ import type { Environment } from "../../../system/index.ts";
 /** The value and the description of each option. */
 const OPTIONS = {
   tls: ["", "use TLS; each of the next five options implies it"],
-  "tls-ca": ["<file>", "trust these authorities (PEM, PKCS12 or JKS), not the public ones"],
+  "tls-ca": ["<file>", "trust these CAs (PEM, PKCS12 or JKS) instead of the public ones"],
   "tls-cert": ["<file>", "the client's certificate (PEM, PKCS12 or JKS)"],
   "tls-key": ["<file>", "its key (PEM), if that is in another file"],
-  "tls-password-file": ["<file>", "password of the key and the stores"],
+  "tls-password-file": ["<file>", "password for the key, keystore and truststore"],
   "tls-server-name": ["<name>", "expect this name in the servers' certificates"],
-  "sasl-user": ["<name>", "log in with DIGEST-MD5 as this user"],
+  "sasl-user": ["<name>", "authenticate as this user with DIGEST-MD5"],
   "sasl-password-file": ["<file>", "password of the user"],
-  kerberos: ["", "log in with Kerberos; each of the next six options implies it"],
-  "kerberos-keytab": ["<file>", "use these keys, not the tickets of kinit"],
-  "kerberos-principal": ["<name>", "who logs in (default: the first in the keytab)"],
-  "kerberos-cache": ["<file>", "the tickets of kinit (default: $KRB5CCNAME)"],
+  kerberos: ["", "authenticate with Kerberos; each of the next six options implies it"],
+  "kerberos-keytab": ["<file>", "use this keytab instead of the ticket cache"],
+  "kerberos-principal": ["<name>", "client principal (default: the first in the keytab)"],
+  "kerberos-cache": ["<file>", "ticket cache (default: $KRB5CCNAME)"],
   "kerberos-config": ["<file>", "krb5.conf (default: $KRB5_CONFIG)"],
   "kerberos-kdc": ["<servers>", "host:port,host:port (default: from krb5.conf or the DNS)"],
   "kerberos-service": ["<name>", "the servers' principal (default: zookeeper/_HOST)"],
-  "token-file": ["<file>", "log in with this JSON Web Token, read at each connection"],
+  "token-file": ["<file>", "authenticate with this JSON Web Token, reread at each connection"],
   "auth-file": ["<file>", "identities, one per line: scheme:credentials"],
-  "client-configuration": ["<file>", "take TLS and the login from zkCli's properties file"],
+  "client-configuration": ["<file>", "read TLS and SASL settings from a zkCli properties file"],
 } as const;
 
 /** The options for a file whose text can be in a variable instead. */
 const HAS_VARIABLE = /-password-file$|^auth-file$/u;
 
-/** The key under which the parsed options carry the way to the command's standard error. */
+/** Key in the parsed options for the callback that writes warnings to standard error. */
 const WARN_KEY = "warnOfAccess";
 const MAY_WARN: readonly OptionName[] = ["client-configuration", "auth-file", "sasl-password-file"];
 
@@ -130,7 +130,7 @@ export class AccessValues {
     return password;
   }
 
-  /** Returns the places of a password, for messages. */
+  /** Names the flag and variable that can supply a password, for messages. */
   placesOf(name: PasswordOption): string {
     return `${this.flag(name)} or ${variableOf(this.flag(name))}`;
   }

@@ -1,4 +1,4 @@
-/** Turns the options of a command into the servers that it looks at. */
+/** Resolves a command's options to the servers that it queries. */
 import { findMembers } from "../../../admin/index.ts";
 import type { Member, Members, AskedEnsemble } from "../../../admin/index.ts";
 import { wrongValue, EnsembleError, parsePort } from "../../../base/index.ts";
@@ -12,7 +12,7 @@ export interface MemberFlags extends ServerFlags {
   readonly adminPort?: string;
 }
 
-/** A search may cost a session on each server, so it is repeated rarely. */
+/** Discovery may open a session on each server, so its result is cached. */
 const SEARCH_EVERY_MS = 15_000;
 
 /** @throws EnsembleError or ZkError for a wrong option. */
@@ -32,7 +32,7 @@ export function targetByFlags(
   const find = async (): Promise<Members> => {
     if (known !== undefined && clock.monotonicMs() < nextMs) return known;
     const found = await findMembers(flags.server, options);
-    // In an outage, the servers tell less than they did before.
+    // Discovery may be incomplete during an outage; keep the earlier result then.
     if (known === undefined || countPlaced(found) >= countPlaced(known) || isNewer(found, known)) {
       const members = found.members.map((member) => withAdmin(member, found, adminPort));
       known = { ...found, members };
@@ -43,7 +43,7 @@ export function targetByFlags(
   return { find, options, doctor: `ensemble doctor -s ${flags.server}` };
 }
 
-/** A mistake must not end with code 1, which `status` has for a degraded ensemble. */
+/** A usage error must not exit with 1, which `status` uses for a degraded ensemble. */
 function checkServers(text: string): void {
   try {
     parseConnectString(text);

@@ -35,7 +35,7 @@ export function readAccess(flags: object, env: Environment, prefix = ""): Access
   };
 }
 
-/** Passes over empty lines and comments. Only a variable keeps the spaces at the end of a line. */
+/** Skips empty lines and comments. Only a variable keeps the spaces at the end of a line. */
 function readIdentities(values: AccessValues): Credentials[] {
   const file = values.text("auth-file");
   const source = file === undefined ? values.placesOf("auth-file") : `'${file}'`;
@@ -52,7 +52,7 @@ export function readIdentity(place: string, text: string): Credentials {
   const [, scheme, auth] = /^(\w+):(.+)$/su.exec(text) ?? [];
   if (scheme !== undefined && auth !== undefined) return { scheme, auth };
   const expected = "expected scheme:credentials, such as digest:user:password";
-  throw new EnsembleError("usage", `${place} is no identity: ${expected}`);
+  throw new EnsembleError("usage", `${place} is not a valid identity: ${expected}`);
 }
 
 function readTls(values: AccessValues): TlsOptions {
@@ -61,7 +61,7 @@ function readTls(values: AccessValues): TlsOptions {
   const password = values.password("tls-password-file") ?? "";
   const trusted = ca && trustedIn({ ...placeOf(values, "tls-ca"), bytes: ca, password });
   return {
-    // As in Java, an authority need not be a root.
+    // As in Java, a CA need not be a root.
     ...(trusted && { ca: trusted.join(""), allowPartialTrustChain: true }),
     ...(servername !== undefined && { servername }),
     ...readCertificate(values, password, trusted ?? []),

@@ -22,12 +22,8 @@ export function addServerOptions(
   command
     .optionsGroup("Server:")
     .addOption(serverOption("host:port,host:port/chroot"))
-    .option("-t, --timeout <ms>", "how long to search for a server", String(timeoutMs))
-    .option(
-      "--session-timeout <ms>",
-      "how long servers keep a silent session",
-      String(sessionTimeoutMs),
-    )
+    .option("-t, --timeout <ms>", "connection timeout", String(timeoutMs))
+    .option("--session-timeout <ms>", "requested session timeout", String(sessionTimeoutMs))
     .optionsGroup("");
   return addAccessOptions(command);
 }

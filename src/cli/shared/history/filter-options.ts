@@ -18,7 +18,7 @@ const HEADING = "Filter:";
 
 /** Adds all options of `TxnFilter`. */
 export function addFilterOptions(command: Command, clock: Clock): Command {
-  const path = new Option("--path <path>", "only changes of this node and the nodes below it");
+  const path = new Option("--path <path>", "only changes to this subtree");
   const type = new Option("--type <types>", "only these changes, separated by commas");
   command
     .addOption(path.argParser(parsePath).helpGroup(HEADING))
@@ -30,18 +30,18 @@ export function addFilterOptions(command: Command, clock: Clock): Command {
 export function addOriginOptions(command: Command, clock: Clock): Command {
   const readTime = (text: string): number => parseMoment(text, clock.wallMs());
   const options = [
-    new Option("--since <time>", "only from then on: 2026-12-18T14:00Z, or 2h for two hours ago"),
-    new Option("--until <time>", "only up to then"),
+    new Option("--since <time>", "start time: 2026-12-18T14:00Z, or 2h for two hours ago"),
+    new Option("--until <time>", "end time"),
   ];
   for (const option of options) command.addOption(option.argParser(readTime).helpGroup(HEADING));
-  const session = new Option("--session <id>", "only what this session did");
+  const session = new Option("--session <id>", "only this session's transactions");
   return command.addOption(session.argParser(parseSession).helpGroup(HEADING));
 }
 
 export function parsePath(text: string): string {
   const problem = pathProblem(text);
   if (problem === undefined) return text;
-  throw new InvalidArgumentError(`Expected the path of a node, such as /app: ${problem}.`);
+  throw new InvalidArgumentError(`Expected a znode path, such as /app: ${problem}.`);
 }
 
 function parseMoment(text: string, nowMs: number): number {
@@ -54,7 +54,7 @@ function parseTypes(text: string, earlier: readonly ChangeType[] = []): ChangeTy
   const types = text.split(",").map((word) => {
     const type = CHANGE_TYPES.find((name) => name.toLowerCase() === word.toLowerCase());
     if (type !== undefined) return type;
-    throw new InvalidArgumentError(`Expected some of ${CHANGE_TYPES.join(", ")}.`);
+    throw new InvalidArgumentError(`Expected one or more of ${CHANGE_TYPES.join(", ")}.`);
   });
   return [...earlier, ...types];
 }
@@ -62,5 +62,5 @@ function parseTypes(text: string, earlier: readonly ChangeType[] = []): ChangeTy
 /** Logs print a session's id in hexadecimal, and the admin server in decimal. */
 function parseSession(text: string): bigint {
   if (/^(0x[0-9a-f]{1,16}|-?\d{1,19})$/iu.test(text)) return BigInt.asIntN(64, BigInt(text));
-  throw new InvalidArgumentError("Expected the id of a session, such as 0x100a3c81f2e0004.");
+  throw new InvalidArgumentError("Expected a session id, such as 0x100a3c81f2e0004.");
 }

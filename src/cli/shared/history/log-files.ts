@@ -1,4 +1,4 @@
-/** Finds the logs of a server's folder, and reads them in order. */
+/** Finds the logs of a server's directory, and reads them in order. */
 import { existsSync } from "node:fs";
 import path from "node:path";
 import { errnoOf } from "../../../base/index.ts";
@@ -16,20 +16,20 @@ import type { DiskKeys, LogInspection } from "../../../storage/index.ts";
 import { WireError, decodeTxn, formatHex, type DecodedTxn } from "../../../wire/index.ts";
 import { InspectError } from "../../inspect/inspect-error.ts";
 
-/** The result of reading all logs of a folder. */
+/** The result of reading all logs of a directory. */
 export interface LogsRead {
   readonly fileCount: number;
   readonly txnCount: number;
-  /** A sentence for each place where transactions are missing between two logs. */
+  /** A message for each place where transactions are missing between two logs. */
   readonly gaps: readonly string[];
-  /** A sentence for each damaged log. */
+  /** A message for each corrupt log. */
   readonly damage: readonly string[];
 }
 
 /**
  * Returns the logs, oldest first.
  *
- * @param folder a `dataDir`, a `dataLogDir`, or any folder with logs.
+ * @param folder a `dataDir`, a `dataLogDir`, or any directory with logs.
  * @throws InspectError `usage` when there is no log.
  */
 export async function findLogs(folder: string): Promise<string[]> {
@@ -45,7 +45,7 @@ export async function findLogs(folder: string): Promise<string[]> {
   throw new InspectError("usage", `No transaction log in '${home}': ${hint}`);
 }
 
-/** Calls `visit` for each transaction whose checksum is right. Continues after a damaged log. */
+/** Calls `visit` for each transaction whose checksum is right. Continues after a corrupt log. */
 export async function readLogs(
   files: readonly string[],
   keys: DiskKeys,
@@ -63,9 +63,7 @@ export async function readLogs(
         const decoded = decodeTxn(payload);
         const { zxid } = decoded.header;
         if (isFirst && last !== undefined && zxid > last && !isNextZxid(last, zxid)) {
-          gaps.push(
-            `The logs lack what happened between ${formatHex(last)} and ${formatHex(zxid)}`,
-          );
+          gaps.push(`The logs have a gap between ${formatHex(last)} and ${formatHex(zxid)}`);
         }
         [isFirst, last] = [false, zxid];
         txnCount += 1;
@@ -76,7 +74,8 @@ export async function readLogs(
       if (!(error instanceof StorageError)) throw error;
       if (error.cause instanceof WireError) damage.push(error.message);
       // A running server removes its oldest logs.
-      else if (errnoOf(error.cause) === "ENOENT") gaps.push(`'${file}' was removed meanwhile`);
+      else if (errnoOf(error.cause) === "ENOENT")
+        gaps.push(`'${file}' was removed during the scan`);
       else throw error;
     }
   }
@@ -96,5 +95,5 @@ export function describeDamage(file: string, found: LogInspection): string {
       `${unreadable.bytes} unreadable bytes at offset ${endOffset} (${unreadable.reason})`,
     );
   }
-  return `'${file}' is damaged: ${parts.join(", ")}`;
+  return `'${file}' is corrupt: ${parts.join(", ")}`;
 }

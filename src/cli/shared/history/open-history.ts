@@ -35,11 +35,11 @@ export interface HistoryFlags extends StoreKeys {
 }
 
 export interface History {
-  /** Visits each transaction in order. Returns a sentence for each part that it could not read. */
+  /** Visits each transaction in order. Returns a message for each part that it could not read. */
   read(
     visit: (decoded: DecodedTxn) => Promise<void> | void,
   ): Promise<{ readonly gaps: readonly string[]; readonly damage: readonly string[] }>;
-  /** Whether there is a base or a snapshot that leads to the moment before a transaction. */
+  /** Whether a base backup or snapshot allows recovery to just before this transaction. */
   hasMomentBefore(zxid: bigint): boolean;
 }
 
@@ -75,7 +75,7 @@ export async function openArchivedHistory(
       const ranges = findRanges(reader.archive);
       const gaps = ranges.slice(1).map(({ from }, index) => {
         const ends = [ranges[index]!.to, from].map((end) => describeMoment(momentOf(end)));
-        return `The archive lacks what happened between ${ends.join(" and ")}`;
+        return `The archive has a gap between ${ends.join(" and ")}`;
       });
       return { gaps, damage: findProblems(reader.archive) };
     },

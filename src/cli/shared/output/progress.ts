@@ -1,6 +1,6 @@
 /**
- * Shows how far long work is, in one line that updates itself. It appears after a second, and only
- * on a terminal. A program can get it as JSON lines.
+ * A self-updating progress line, shown after one second and only on a terminal. Also available as
+ * JSON lines.
  */
 import { formatCount, formatDuration, markHidden } from "../../../base/index.ts";
 import type { Screen } from "./command-deps.ts";

@@ -8,13 +8,13 @@ import type { Transfer } from "./subtree-transfer.ts";
 
 const noCountersFlag: ShellFlag = {
   name: "--no-counters",
-  text: "do not carry over the numbers that the next sequential children get",
+  text: "do not preserve sequence counters",
 };
 
 export const cp: ShellCommand = {
   name: "cp",
   flags: [
-    { name: "-r", text: "also copy everything below, except ephemeral nodes" },
+    { name: "-r", text: "also copy everything below, except ephemeral znodes" },
     toFlag,
     noCountersFlag,
     dryRunFlag,

@@ -23,7 +23,7 @@ export async function readOriginal(
   const nodes = all.filter(({ isEphemeral, place }) => !isEphemeral || place === "");
   const ephemeralCount = all.length - nodes.length;
   if (ephemeralCount > 0) remark(`Ephemeral nodes left out: ${formatCount(ephemeralCount)}`);
-  if (!isConsistent) remark(`${path} keeps changing, so its nodes are from different moments`);
+  if (!isConsistent) remark(`${path} keeps changing, so the copy is not a consistent snapshot`);
   return { ...header, zxid, isConsistent, ephemeralCount, nodes };
 }
 

@@ -4,7 +4,7 @@ import { dryRunFlag, versionOf, wordAt, type ShellCommand } from "../shell-comma
 
 export const deleteNode: ShellCommand = {
   name: "delete",
-  flags: [{ name: "-v", value: "version", text: "only if the node has this version" }, dryRunFlag],
+  flags: [{ name: "-v", value: "version", text: "only if the znode has this version" }, dryRunFlag],
   words: ["path"],
   olderWord: "version",
   run: async ({ client, session, show }, args) => {

@@ -53,7 +53,7 @@ export const deleteall: ShellCommand = {
 /** Lists the subtree level by level, as zkCli does, so that the same batch fails in both shells. */
 async function planDeletion(context: ShellContext, path: string): Promise<DeletionPlan> {
   const isWhole = context.client.chroot === "";
-  if (isWhole && path !== "/" && isPermanent(path)) throw refusal(path, "the servers need it");
+  if (isWhole && path !== "/" && isPermanent(path)) throw refusal(path, "the path is reserved");
   const paths: string[] = [];
   let ephemeralCount = 0;
   await scanTree(context, { root: path, action: "delete" }, (node) => {

@@ -14,10 +14,10 @@ const figureNames = new Map([
 export const delquota: ShellCommand = {
   name: "delquota",
   flags: [
-    { name: "-n", text: "the number of nodes" },
-    { name: "-b", text: "the bytes" },
-    { name: "-N", text: "the enforced number of nodes" },
-    { name: "-B", text: "the enforced bytes" },
+    { name: "-n", text: "the soft limit on znodes" },
+    { name: "-b", text: "the soft limit on bytes" },
+    { name: "-N", text: "the hard limit on znodes" },
+    { name: "-B", text: "the hard limit on bytes" },
     dryRunFlag,
   ],
   words: ["path"],

@@ -27,7 +27,7 @@ export const edit: ShellCommand = {
     if (!isUtf8(old)) throw refusal(path, "it is not text; 'get --file' and 'set --file' copy it");
     const parent = deps.env["TMPDIR"] || "/tmp";
     const folder = await mkdtemp(join(parent, "ensemble-edit-")).catch((error: unknown) => {
-      throw FileError.from(error, "create a folder in", parent);
+      throw FileError.from(error, "create a directory in", parent);
     });
     // The name lets the editor choose a syntax.
     const file = join(
@@ -66,10 +66,10 @@ async function runEditor(
   const run = (): Promise<string | null> =>
     runProgram(["/bin/sh", "-c", `${editor} "$1"`, "sh", file], { env, stdio: "inherit" });
   const end = await (user === undefined ? run() : user.lend(run));
-  return end && `the editor '${editor}' ${end}; $VISUAL or $EDITOR names another one`;
+  return end && `the editor '${editor}' ${end}; set $VISUAL or $EDITOR to use another`;
 }
 
-/** Editors end a file with a line end, and some begin it with a mark. Data keeps what it had. */
+/** Strips a trailing newline or byte order mark that the editor added. */
 function withoutAdditions(saved: Buffer, old: Buffer): Buffer {
   const edited = toUtf8(old).equals(old) ? toUtf8(saved) : saved;
   const lineFeed = 0x0a;
@@ -81,7 +81,7 @@ async function write(client: EnsembleClient, path: string, data: Buffer, old: St
   // A node that was deleted and created again may have the same version.
   const isUnchanged = (await client.exists(path))?.mzxid === old.mzxid;
   if (isUnchanged) return explainingSize(data, client.setData(path, data, old.version));
-  const reason = "somebody else has changed or deleted it meanwhile";
+  const reason = "it was modified or deleted concurrently";
   throw ZkError.because("badVersion", "save", { path, reason });
 }
 

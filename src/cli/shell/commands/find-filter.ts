@@ -45,7 +45,7 @@ function readPattern(text: string): RegExp {
   const plain = text.replaceAll(/[$()+.[\\\]^{|}]/gu, "\\$&");
   const [first = "", ...others] = plain.replaceAll("?", ".").split(/\*+/u);
   const last = others.pop();
-  // A part between two stars takes its first place. The lookahead keeps it from trying later ones.
+  // The lookahead pins each inner part to its first match, which prevents backtracking.
   const inner = others.map((part, index) => `(?=(.*?${part}))(?:\\${index + 1})`).join("");
   return new RegExp(`^${first}${inner}${last === undefined ? "" : `.*${last}`}$`, "su");
 }

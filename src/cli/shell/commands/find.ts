@@ -8,7 +8,7 @@ import { comparePaths, scanTree } from "../scan-tree.ts";
 import type { ShellCommand } from "../shell-command.ts";
 import { readFilter } from "./find-filter.ts";
 
-/** For each order, the figure whose largest value comes first. Equal figures are in path order. */
+/** Sort keys, in descending order. Ties are ordered by path. */
 const orders = new Map<string, (stat: Stat) => number>([
   ["path", () => 0],
   ["bytes", ({ dataLength }) => dataLength],
@@ -23,11 +23,11 @@ export const find: ShellCommand = {
     { name: "--children", value: "limit", text: "the number of children, such as '>10000' or 0" },
     { name: "--bytes", value: "limit", text: "the size of the data, such as '>500k'" },
     { name: "--age", value: "limit", text: "the time since the data was written, such as '>7d'" },
-    { name: "--ephemeral", text: "the node belongs to a session" },
-    { name: "--owner", value: "id", text: "the node belongs to this session" },
+    { name: "--ephemeral", text: "only ephemeral znodes" },
+    { name: "--owner", value: "id", text: "the znode belongs to this session" },
     { name: "--sort", value: [...orders.keys()].join("|"), text: "the largest or oldest first" },
-    { name: "--limit", value: "count", text: "print only the first nodes" },
-    { name: "-l", text: "print a table into a pipe too, not only the paths" },
+    { name: "--limit", value: "count", text: "print only the first znodes" },
+    { name: "-l", text: "print the full table even when output is piped" },
   ],
   words: ["[path]"],
   isStrict: true,

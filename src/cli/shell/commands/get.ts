@@ -10,11 +10,11 @@ export const get: ShellCommand = {
     { name: "-s", text: "also print the stat" },
     { name: "-w", text: "watch for a change" },
     { name: "-b", text: "as base64" },
-    { name: "-x", text: "as a table of bytes" },
+    { name: "-x", text: "as a hex dump" },
     {
       name: "--file",
       value: "file",
-      text: "write the data to a file, without a line end; '-' is standard output",
+      text: "write the data to a file, without a trailing newline; '-' is standard output",
     },
   ],
   words: ["path"],

@@ -29,7 +29,7 @@ export async function moveTree(context: ShellContext, transfer: Transfer): Promi
   const { nodes } = await readSource(context, "move", source);
   const ephemeral = nodes.find(({ isEphemeral }) => isEphemeral);
   if (ephemeral !== undefined) {
-    throw refusal(source, `'${pathAt(source, ephemeral.place)}' belongs to a client's session`);
+    throw refusal(source, `'${pathAt(source, ephemeral.place)}' is an ephemeral znode`);
   }
   const paths = nodes.map(({ place }) => pathAt(source, place));
   const parents = new Set(paths.map(parentPath));
@@ -110,7 +110,7 @@ function explain(error: unknown, { source, target }: Transfer): unknown {
 }
 
 function changedMeanwhile(source: string, path: string): ZkError {
-  const reason = `somebody else has changed '${path}' meanwhile; nothing was moved`;
+  const reason = `'${path}' was modified concurrently; nothing was moved`;
   return ZkError.because("badVersion", "move", { path: source, reason });
 }
 

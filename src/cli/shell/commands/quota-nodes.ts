@@ -12,7 +12,7 @@ export const QUOTA_ROOT = "/zookeeper/quota";
 export const LIMITS_NAME = "zookeeper_limits";
 export const USAGE_NAME = "zookeeper_stats";
 
-/** Returns the figures in a node of a quota; null when the node does not exist. */
+/** Returns the values in a node of a quota; null when the node does not exist. */
 export async function readFigures(
   client: EnsembleClient,
   path: string,
@@ -21,7 +21,7 @@ export async function readFigures(
   return node && parseQuotaFigures(node.data);
 }
 
-/** Returns figures for a result: as numbers by name, and as the text of their node. */
+/** Returns values for a result: as numbers by name, and as the text of their node. */
 export function describeFigures(figures: QuotaFigures): { readonly text: string } {
   const numbers = [...figures].map(([name, value]) => [name, Number(value)] as const);
   return { ...Object.fromEntries(numbers), text: formatQuotaFigures(figures) };

@@ -9,8 +9,8 @@ export const setAcl: ShellCommand = {
   name: "setAcl",
   flags: [
     { name: "-s", text: "also print the new stat" },
-    { name: "-v", value: "aclVersion", text: "only if the node has this version" },
-    { name: "-R", text: "also change all nodes below" },
+    { name: "-v", value: "aclVersion", text: "only if the znode has this version" },
+    { name: "-R", text: "also change all znodes below" },
   ],
   words: ["path", "acl"],
   run: async ({ client, session, show, remark, tolerate }, args) => {

@@ -9,7 +9,7 @@ export const set: ShellCommand = {
   name: "set",
   flags: [
     { name: "-s", text: "also print the new stat" },
-    { name: "-v", value: "version", text: "only if the node has this version" },
+    { name: "-v", value: "version", text: "only if the znode has this version" },
     { name: "-b", text: "the data is in base64" },
     fromFileFlag,
   ],
@@ -34,7 +34,7 @@ async function dataOf(context: ShellContext, args: ShellArguments): Promise<Buff
     return args.flags.has("-b") ? parseBase64(text) : text;
   }
   if (text === undefined && !args.flags.has("-b")) return readData(context, file);
-  throw wrongUse(set, "--file takes the place of data and -b");
+  throw wrongUse(set, "--file cannot be combined with data or -b");
 }
 
 function parseBase64(text: string): Buffer {

@@ -17,7 +17,7 @@ import {
   readFigures,
 } from "./quota-nodes.ts";
 
-/** Each flag with the name of its figure and the range of its values. */
+/** Each flag with the name of its value and the range of its values. */
 const limits = [
   { flag: "-n", name: "count", min: 1n, max: 2n ** 31n - 1n },
   { flag: "-b", name: "bytes", min: 0n, max: 2n ** 63n - 1n },
@@ -28,10 +28,10 @@ const limits = [
 export const setquota: ShellCommand = {
   name: "setquota",
   flags: [
-    { name: "-n", value: "nodes", text: "more are allowed, but logged" },
-    { name: "-b", value: "bytes", text: "more are allowed, but logged" },
-    { name: "-N", value: "nodes", text: "more are refused if the servers have enforceQuota" },
-    { name: "-B", value: "bytes", text: "more are refused if the servers have enforceQuota" },
+    { name: "-n", value: "nodes", text: "soft limit: only logs a warning" },
+    { name: "-b", value: "bytes", text: "soft limit: only logs a warning" },
+    { name: "-N", value: "nodes", text: "hard limit: requires enforceQuota on the servers" },
+    { name: "-B", value: "bytes", text: "hard limit: requires enforceQuota on the servers" },
   ],
   words: ["path"],
   run: async ({ client, session, show }, args) => {
@@ -94,7 +94,7 @@ async function makeQuota(client: EnsembleClient, path: string, text: string): Pr
   await client.create(`${QUOTA_ROOT}${path}/${USAGE_NAME}`, "count=0,bytes=0");
 }
 
-/** Returns a warning for each figure whose use is above a limit. */
+/** Returns a warning for each value whose use is above a limit. */
 async function findExcess(
   client: EnsembleClient,
   folder: string,

@@ -5,7 +5,7 @@ import { watchOf, wordAt, type ShellCommand } from "../shell-command.ts";
 
 export const stat: ShellCommand = {
   name: "stat",
-  flags: [{ name: "-w", text: "watch, also for a node that does not exist yet" }],
+  flags: [{ name: "-w", text: "watch, also for a znode that does not exist yet" }],
   words: ["path"],
   olderWord: "watch",
   run: async (context, args) => {

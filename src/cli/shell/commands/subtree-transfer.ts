@@ -28,7 +28,7 @@ export async function readSource(
   path: string,
 ): Promise<LiveSubtree> {
   if (isZooKeeperPath(client.chroot + path)) {
-    throw new EnsembleError("refused", `Cannot ${action} '${path}': it belongs to the servers`);
+    throw new EnsembleError("refused", `Cannot ${action} '${path}': the path is reserved`);
   }
   const onProgress = progress.of(`Nodes read in ${path}`);
   const found = await readSubtree(client, path, { passes: PASSES, onProgress }).catch(
@@ -55,7 +55,7 @@ export async function planTarget(
 ): Promise<ImportPlan> {
   const refusal = `Cannot ${action} to '${path}'`;
   if (isZooKeeperPath(client.chroot + path)) {
-    throw new EnsembleError("refused", `${refusal}: it belongs to the servers`);
+    throw new EnsembleError("refused", `${refusal}: the path is reserved`);
   }
   if ((await client.exists(path)) !== null) {
     const reason = "the node exists already; the target is the new node's own path";
@@ -70,7 +70,7 @@ export async function planTarget(
     return planImport(wanted, [], { root: path, deletesExtra: false, raiseMax: RAISE_MAX });
   } catch (cause) {
     if (!(cause instanceof SubtreeError) || cause.code !== "too-far") throw cause;
-    const problem = "a counter of sequential children is too high; --no-counters resets it";
+    const problem = "a sequence counter is too high; --no-counters resets it";
     throw new EnsembleError("refused", `${refusal}: ${problem}`, { cause });
   }
 }

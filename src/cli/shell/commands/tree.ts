@@ -9,7 +9,7 @@ import type { ShellCommand } from "../shell-command.ts";
 
 export const tree: ShellCommand = {
   name: "tree",
-  flags: [{ name: "-L", value: "levels", text: "show only this many levels below the node" }],
+  flags: [{ name: "-L", value: "levels", text: "show only this many levels below the znode" }],
   words: ["[path]"],
   isStrict: true,
   run: async (context, { flags, words: [word = "."] }) => {

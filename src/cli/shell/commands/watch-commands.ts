@@ -8,7 +8,7 @@ export const addWatch: ShellCommand = {
     {
       name: "-m",
       value: "mode",
-      text: "PERSISTENT: only the node; PERSISTENT_RECURSIVE: also everything below",
+      text: "PERSISTENT: only the znode; PERSISTENT_RECURSIVE: also everything below",
     },
   ],
   words: ["path"],

@@ -15,7 +15,7 @@ const names: Readonly<Record<WatchEventType, string>> = {
   nodeDeleted: "deleted",
   nodeDataChanged: "changed",
   nodeChildrenChanged: "children",
-  // Changes without a connection had no events.
+  // Changes made while disconnected produced no events.
   watchSet: "resumed",
   watchLost: "lost",
 };
@@ -31,8 +31,8 @@ interface Watch {
 export const watch: ShellCommand = {
   name: "watch",
   flags: [
-    { name: "-R", text: "also watch everything below the node" },
-    { name: "--count", value: "number", text: "end after this many events" },
+    { name: "-R", text: "also watch everything below the znode" },
+    { name: "--count", value: "number", text: "stop after this many events" },
   ],
   words: ["path"],
   rest: "command",
@@ -77,7 +77,7 @@ async function follow(context: ShellContext, wanted: Watch, signal: AbortSignal)
     if (event.type === "watchLost" || count === countMax) pending.end();
   };
   const forget = client.onState((state) => {
-    if (state !== "connected") remark(`The session is ${state}; changes have no events now`);
+    if (state !== "connected") remark(`The session is ${state}; changes are not being reported`);
   });
   try {
     await client.addWatch(path, watcher, { recursive, signal });

@@ -166,7 +166,7 @@ export function testShellOn(server: Server): void {
     for (const path of ["/z/b", "/z/d"]) await client.setData(path, Buffer.alloc(600_000));
     expect((await shell("mv /z /a")).told).toContain("too large for one transaction");
     await client.create("/z/e", "", { mode: "ephemeral" });
-    expect((await shell("mv /z /a")).told).toContain("'/z/e' belongs to a client's session");
+    expect((await shell("mv /z /a")).told).toContain("'/z/e' is an ephemeral znode");
   });
 
   test("watch prints each event and runs a command, until its count or a signal", async () => {
@@ -212,7 +212,7 @@ export function testShellOn(server: Server): void {
     const [TMPDIR, marks] = [temporaryFolder(), temporaryFolder()];
     const edit = (EDITOR: string) => shell("edit /a", { env: { EDITOR, TMPDIR } });
     expect((await edit("true")).lines).toEqual(["/a is unchanged"]);
-    expect((await edit("false")).told).toContain("the editor 'false' ended with exit code 1");
+    expect((await edit("false")).told).toContain("the editor 'false' failed with exit code 1");
     expect((await edit("echo mine >")).lines).toEqual(["Saved /a as version 1"]);
     expect([await text("/a"), readdirSync(TMPDIR)]).toEqual(["mine", []]);
     const wait = `for i in $(seq 3000); do [ -e ${marks}/go ] && break; sleep 0.02; done`;
