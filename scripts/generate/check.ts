@@ -57,6 +57,6 @@ for (const { program, folder, isAlone } of GENERATORS) {
   }
 }
 if (isStale) {
-  console.error("Run 'npm run generate', look at what changed, and keep it.");
+  console.error("Run 'npm run generate', review the changes, and commit them.");
   process.exitCode = 1;
 }

@@ -1,6 +1,6 @@
 /**
- * The version stands in package.json. Charts, manifests and pages cannot read it there, so they
- * repeat it in one of the forms below, which `npm run generate` rewrites.
+ * The version is defined in package.json. Charts, manifests and pages repeat it in one of the forms
+ * below, which `npm run generate` rewrites.
  */
 import { globSync, readFileSync } from "node:fs";
 

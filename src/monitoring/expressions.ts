@@ -1,4 +1,4 @@
-/** Pieces of PromQL that alerts and panels share, so that both show the same figures. */
+/** Pieces of PromQL that alerts and panels share, so that both show the same values. */
 import { OPERATIONS } from "../wire/index.ts";
 
 const znodeWrites = OPERATIONS.filter(

@@ -1,4 +1,4 @@
-/** The table of the dashboard's panels. The first row answers "is it well?"; the rest says why. */
+/** The dashboard's panels. The first row shows overall health; the rest explain it. */
 import {
   DISK_FREE,
   FILES_USED,
@@ -49,13 +49,13 @@ const WRITE_P99 = p99(`sum by (le) (${rate(`${REQUESTS}_bucket`, `,${WRITES}`)})
 
 const health: readonly Panel[] = [
   {
-    title: "Leader since",
+    title: "Leader uptime",
     unit: "ms",
     expression: `leader_uptime{$scope} > 0 or (uptime{$scope} and ${LEADERS})`,
     stat: { ifMissing: "No leader", colours: ["red", [1, "green"]] },
   },
   {
-    ...graph("Members that answer", "short", "sum(up{$scope})", ""),
+    ...graph("Members up", "short", "sum(up{$scope})", ""),
     stat: { ifMissing: "No targets", colours: ["red", [1, "text"]] },
   },
   {
@@ -63,7 +63,7 @@ const health: readonly Panel[] = [
     stat: { ifMissing: "-", colours: ["text"] },
   },
   {
-    ...graph("Voters that may fail", "short", `max${SPARE_VOTERS}`, ""),
+    ...graph("Failures tolerated", "short", `max${SPARE_VOTERS}`, ""),
     stat: { ifMissing: "-", colours: ["orange", [1, "green"]] },
   },
   {
@@ -85,8 +85,8 @@ const clients: readonly Panel[] = [
   graph("Latency, p99", "s", p99(`sum by (op, le) (${rate(`${REQUESTS}_bucket`)})`), "{{op}}"),
   graph("Errors", "ops", `sum by (code) (${rate("ensemble_request_errors_total")})`, "{{code}}"),
   graph("Connections", "short", "num_alive_connections{$scope}"),
-  graph("Refused connections", "ops", rate("connection_rejected")),
-  graph("Waiting requests", "short", "outstanding_requests{$scope}"),
+  graph("Rejected connections", "ops", rate("connection_rejected")),
+  graph("Outstanding requests", "short", "outstanding_requests{$scope}"),
   graph("Sessions", "short", "max(global_sessions{$scope})", "sessions"),
   graph("Expired sessions", "ops", `sum(${rate("stale_sessions_expired")})`, "expired"),
   graph("Watch events", "ops", rate("ensemble_watch_events_total")),
@@ -94,23 +94,23 @@ const clients: readonly Panel[] = [
 
 const replication: readonly Panel[] = [
   graph("Transactions", "ops", `sum(${rate("proposal_count")})`, "proposed"),
-  graph("Time to commit, p99", "ms", 'quorum_ack_latency{$scope,quantile="0.99"}'),
-  graph("Searches for a leader, per hour", "short", "round(increase(looking_count{$scope}[1h]))"),
+  graph("Commit latency, p99", "ms", 'quorum_ack_latency{$scope,quantile="0.99"}'),
+  graph("Leader elections per hour", "short", "round(increase(looking_count{$scope}[1h]))"),
 ];
 
 const disks: readonly Panel[] = [
-  graph("Sync time, p99", "s", p99(rate("ensemble_fsync_duration_seconds_bucket"))),
-  graph("Bytes that wait for the disk", "bytes", "ensemble_log_pending_bytes{$scope}"),
+  graph("Fsync latency, p99", "s", p99(rate("ensemble_fsync_duration_seconds_bucket"))),
+  graph("Bytes awaiting fsync", "bytes", "ensemble_log_pending_bytes{$scope}"),
   graph("Disk used", "percentunit", `1 - ${DISK_FREE}`, "$member {{folder}}"),
 ];
 
 const data: readonly Panel[] = [
   // The metric counts the root twice, as in ZooKeeper.
-  graph("Nodes", "short", "max(znode_count{$scope}) - 1", "nodes"),
-  graph("Paths and data", "bytes", "max(approximate_data_size{$scope})", "bytes"),
-  graph("Ephemeral nodes", "short", "max(ephemerals_count{$scope})", "nodes"),
+  graph("Znodes", "short", "max(znode_count{$scope}) - 1", "znodes"),
+  graph("Data size", "bytes", "max(approximate_data_size{$scope})", "bytes"),
+  graph("Ephemeral znodes", "short", "max(ephemerals_count{$scope})", "znodes"),
   graph("Watches", "short", "watch_count{$scope}"),
-  graph("Node quotas used", "percentunit", `max by (key) ${quotaUsed("count")}`, "/{{key}}"),
+  graph("Znode quotas used", "percentunit", `max by (key) ${quotaUsed("count")}`, "/{{key}}"),
   graph("Byte quotas used", "percentunit", `max by (key) ${quotaUsed("bytes")}`, "/{{key}}"),
 ];
 

@@ -63,7 +63,7 @@ export function layOutRunbook(runbook: Runbook, style: RunbookStyle): string[] {
 }
 
 function formatTrigger({ condition, minutes }: Runbook): string {
-  if (minutes === 0) return `at once: ${condition}`;
+  if (minutes === 0) return `immediately: ${condition}`;
   return `after ${minutes} ${minutes === 1 ? "minute" : "minutes"}: ${condition}`;
 }
 

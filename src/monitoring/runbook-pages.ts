@@ -19,24 +19,24 @@ Applications keep locks, leaders and settings in it. It has several servers, the
 of them leads. It serves while a majority of the voting members is up: two of three, or three of
 five.
 
-1. Ask the ensemble how it is. The first line tells whether it serves, and the last what to do next.
+1. Check the status. The first line shows whether the ensemble is serving, the last what to do next.
 
    \`\`\`sh
    ensemble status -s zk1:2181,zk2:2181,zk3:2181   # on a machine
    kubectl ensemble status three -n default        # on Kubernetes
    \`\`\`
 
-2. Open the page of your alert below. If several alerts fire, begin with the highest in the table.
+2. Open your alert's runbook below. If several alerts fire, begin with the highest in the table.
    The last line of each notification is a command that prints the page with your names in it.
 3. If the page does not help, run \`doctor\` in place of \`status\`.
 
 Three things make an incident worse:
 
-- Restarting a second member while one is down. That can end the majority.
+- Restarting a second member while one is down. That can cause quorum loss.
 - Deleting a member's files or volumes while the ensemble has no leader. They may be the last copy.
 - Deleting \`log.*\` files to make space. They hold acknowledged writes.
 
-If your machine lacks the program, every member's pod has it:
+If the CLI is not installed locally, every member's pod has it:
 \`kubectl exec three-0 -- ensemble runbook\`.
 [Monitoring](../operate/monitoring.md) shows how to install
 the alerts.`;
@@ -53,11 +53,11 @@ export function formatRunbookPages(): Map<string, string> {
 /**
  * Returns the table of alerts, the critical ones first.
  *
- * @param folder - the way from the page with the table to the runbooks.
+ * @param folder - the relative path from the page with the table to the runbooks.
  */
 export function formatAlertTable(folder: string): string {
   const rows = alertsByUrgency().map(({ name, severity, minutes, condition }) => {
-    const delay = minutes === 0 ? "at once" : `${minutes} min`;
+    const delay = minutes === 0 ? "immediately" : `${minutes} min`;
     return `| [${name}](${folder}${name}.md) | ${severity} | ${delay} | ${condition} |`;
   });
   return ["| Alert | Severity | After | Condition |", "| --- | --- | --- | --- |", ...rows].join(

@@ -7,21 +7,21 @@ function row(value: number, per: number, meaning: string) {
 }
 
 export const THRESHOLDS = {
-  newLeaders: row(LIMITS.newLeaders.count, 1, "New leaders in half an hour."),
-  diskFreePercent: row(LIMITS.diskFree.share, 100, "The least free part of a disk."),
-  syncMs: row(LIMITS.syncMs / 1000, 1000, "The 99th percentile of syncs."),
-  writeMs: row(LIMITS.writeMs / 1000, 1000, "The 99th percentile of writes."),
-  outstanding: row(LIMITS.outstanding, 1, "Requests that wait at one member."),
-  expiredSessions: row(LIMITS.expiredSessions.count, 1, "Expired sessions, beyond a tenth of all."),
-  quotaPercent: row(LIMITS.quotaShare, 100, "The used part of a quota."),
-  counterPercent: row(LIMITS.childCounter.share, 100, "The used part of a node's child numbers."),
-  memoryPercent: row(LIMITS.memoryShare, 100, "The used part of the memory or the heap."),
-  dataRoomPercent: row(LIMITS.dataRoomShare, 100, "The used part of the memory for data."),
-  filesPercent: row(LIMITS.filesShare, 100, "The used part of the file descriptors."),
-  certificateDays: row(LIMITS.certificateDays, 1, "The least time that a certificate has left."),
-  revocationListHours: row(LIMITS.revocationListHours, 1, "The same for a revocation list."),
-  archiveLagSeconds: row(LIMITS.archiveLagSeconds, 1, "The lag of an archiver."),
-  drillDays: row(LIMITS.drillDays, 1, "The age of the last good drill."),
+  newLeaders: row(LIMITS.newLeaders.count, 1, "Leader changes in 30 minutes."),
+  diskFreePercent: row(LIMITS.diskFree.share, 100, "Minimum free disk space."),
+  syncMs: row(LIMITS.syncMs / 1000, 1000, "The p99 fsync latency."),
+  writeMs: row(LIMITS.writeMs / 1000, 1000, "The p99 write latency."),
+  outstanding: row(LIMITS.outstanding, 1, "Outstanding requests on one member."),
+  expiredSessions: row(LIMITS.expiredSessions.count, 1, "Expired sessions, beyond 10 % of all."),
+  quotaPercent: row(LIMITS.quotaShare, 100, "Quota usage."),
+  counterPercent: row(LIMITS.childCounter.share, 100, "Usage of a znode's sequence numbers."),
+  memoryPercent: row(LIMITS.memoryShare, 100, "Memory or heap usage."),
+  dataRoomPercent: row(LIMITS.dataRoomShare, 100, "Usage of the data memory limit."),
+  filesPercent: row(LIMITS.filesShare, 100, "File descriptor usage."),
+  certificateDays: row(LIMITS.certificateDays, 1, "Minimum remaining certificate validity."),
+  revocationListHours: row(LIMITS.revocationListHours, 1, "Minimum remaining CRL validity."),
+  archiveLagSeconds: row(LIMITS.archiveLagSeconds, 1, "Archiver lag."),
+  drillDays: row(LIMITS.drillDays, 1, "Time since the last successful restore test."),
 };
 
 export type Thresholds = Readonly<Record<string, number | undefined>>;

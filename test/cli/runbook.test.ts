@@ -19,7 +19,7 @@ async function runbook(...words: string[]): Promise<string> {
 test("lists all alerts, the critical ones first", async () => {
   const lines = (await runbook()).trimEnd().split("\n");
   expect(lines).toHaveLength(ALERTS.length + 1);
-  expect(lines[1]).toMatch(/^EnsembleHasNoLeader +critical +no member reports that it leads$/u);
+  expect(lines[1]).toMatch(/^EnsembleHasNoLeader +critical +no member reports being the leader$/u);
   expect(lines.join("\n")).not.toMatch(/warning[^]*critical/u);
   expect(JSON.parse(await runbook("--json"))).toHaveProperty("alerts.length", ALERTS.length);
 });

@@ -13,12 +13,12 @@ import {
   top,
 } from "./steps.ts";
 
-const whoLoads: Step = { text: "See which paths and clients make the load.", ...top };
-const checkDisks: Step = { text: "If the load is as usual, compare the sync times.", ...status };
+const whoLoads: Step = { text: "Find the hot paths and the busiest clients.", ...top };
+const checkDisks: Step = { text: "If the load is normal, compare fsync latencies.", ...status };
 
 const overload: Alert["mitigation"] = [
   limitClient,
-  { text: "Syncs are slow: follow the runbook of EnsembleDiskSlow." },
+  { text: "High fsync latency: follow the EnsembleDiskSlow runbook." },
   {
     text:
       "A member uses a whole core, or all of its CPU limit: raise the limit. Observers can take " +
@@ -35,9 +35,9 @@ const writesSlow: Alert = {
     `(rate(ensemble_request_duration_seconds_bucket{$scope,${WRITES}}` +
     `[${LIMITS.latencyMinutes}m]))) > $<writeMs>`,
   minutes: 10,
-  condition: "one write in a hundred takes more than 500 ms",
-  summary: "Writes to $ensemble take up to {{ $value | humanizeDuration }}",
-  meaning: "One write in a hundred takes more than half a second, measured at the servers.",
+  condition: "p99 write latency is above 500 ms",
+  summary: "p99 write latency of $ensemble is {{ $value | humanizeDuration }}",
+  meaning: "The p99 write latency, measured on the servers, is above 500 ms.",
   impact: "Locks and elections of applications are slow. A client's reads wait behind its writes.",
   diagnosis: [whoLoads, checkDisks],
   mitigation: overload,
@@ -50,12 +50,12 @@ const requestsPileUp: Alert = {
   severity: "warning",
   expression: "outstanding_requests{$scope} > $<outstanding>",
   minutes: 10,
-  condition: "more than 100 requests wait at a member",
-  summary: "{{ $value }} requests wait at member $member of $ensemble",
-  meaning: "The member has had more than 100 unanswered requests at every scrape.",
+  condition: "a member has more than 100 outstanding requests",
+  summary: "Member $member of $ensemble has {{ $value }} outstanding requests",
+  meaning: "The member has had more than 100 outstanding requests at every scrape.",
   impact:
-    "Answers come late. At `globalOutstandingLimit` the member stops reading from busy " +
-    "connections, and their clients may time out.",
+    "Latency rises. At `globalOutstandingLimit` the member stops reading from busy connections, " +
+    "and their clients may time out.",
   diagnosis: [whoLoads, checkDisks],
   mitigation: overload,
   pages: ["security/limits.md", "operate/cores.md"],
@@ -74,19 +74,19 @@ const sessionsExpire: Alert = {
   condition: "many sessions expired in ten minutes",
   summary: "{{ $value }} sessions of $ensemble have expired in ten minutes",
   meaning:
-    "More sessions expired than ten plus a tenth of the open ones. Their clients were silent for " +
-    "a whole session timeout.",
-  impact: "These clients have lost their ephemeral nodes, and so their locks and registrations.",
+    "Expired sessions exceed ten plus 10 % of open sessions. Their clients sent no heartbeat " +
+    "within the session timeout.",
+  impact: "These clients have lost their ephemeral znodes, and so their locks and registrations.",
   diagnosis: [
     {
-      text: "Read in the leader's log whether the sessions expired at once or one by one.",
+      text: "Check the leader's log: did the sessions expire all at once, or one by one?",
       ...searchAllLogs("Session expired"),
     },
     { text: "Check the servers for pauses and short timeouts.", ...doctor },
   ],
   mitigation: [
-    { text: "All at once: a network or a machine of the clients failed. Look there." },
-    { text: "One by one: a program crashes in a loop, or exits without closing its session." },
+    { text: "All at once: look for a network or host failure on the client side." },
+    { text: "One by one: a client is crash-looping, or exits without closing its session." },
     {
       text:
         "Clients pause for longer than their timeout, as in garbage collections: raise their " +
@@ -104,14 +104,14 @@ const connectionsRefused: Alert = {
   severity: "warning",
   expression: `increase(connection_rejected{$scope}[${LIMITS.refusalMinutes}m]) > 0`,
   minutes: 5,
-  condition: "a member keeps refusing connections",
-  summary: "Member $member of $ensemble refuses connections",
+  condition: "a member keeps rejecting connections",
+  summary: "Member $member of $ensemble is rejecting connections",
   meaning:
     "The member is at a limit: `maxClientCnxns` for one address, `maxCnxns` for all, its file " +
     "descriptors, or the connection throttle.",
   impact: "New clients cannot connect to this member. Connected clients are not affected.",
   diagnosis: [
-    { text: "Read which limit it is, and for which address.", ...searchLog("Too many|Refusing") },
+    { text: "Find the limit and the client address.", ...searchLog("Too many|Refusing") },
     { text: "See who is connected.", ...top },
   ],
   mitigation: [
@@ -122,7 +122,7 @@ const connectionsRefused: Alert = {
         "configuration of each member, and apply it without a restart.",
       ...setLive("maxClientCnxns", 300),
     },
-    { text: "File descriptors are running out: follow the runbook of EnsembleFilesRunOut." },
+    { text: "File descriptors are running out: follow the EnsembleFilesRunOut runbook." },
   ],
   pages: ["security/limits.md", "reference/configuration.md"],
 };
@@ -143,20 +143,21 @@ const requestsTooLarge: Alert = {
   summary: "A reply or a request at member $member of $ensemble was too large",
   meaning:
     "A reply or a request was longer than `jute.maxbuffer` (1 MB by default), most often a list " +
-    "of children. Or the member refused a large request, because others had used up " +
+    "of children. Or the member rejected a large request, because others had used up " +
     "`largeRequestMaxBytes`.",
   impact: "The client loses its connection. It usually reconnects and fails again, indefinitely.",
   diagnosis: [
     {
-      text: "Read which client and which path it was.",
+      text: "Find the client and the path in the log.",
       ...searchLog("jute.maxbuffer|invalid request|sent what cannot be read|largeRequestMaxBytes"),
     },
-    { text: "Find other nodes with many children.", ...largeParents },
+    { text: "Find other znodes with many children.", ...largeParents },
   ],
   mitigation: [
     {
       text:
-        "A node has too many children: start the client with `-Djute.maxbuffer=8388608`, so that " +
+        "A znode has too many children: start the client with `-Djute.maxbuffer=8388608`, so " +
+        "that " +
         "it works again. Then delete old children, or spread them over several parents.",
     },
     { text: "A request is too long: split it, or raise `jute.maxbuffer` on all servers." },

@@ -1,4 +1,4 @@
-/** Alerts about the data itself: wrong, damaged, or near a quota or a counter's end. */
+/** Alerts about data: divergence, corruption, quotas and sequence counters. */
 import { LIMITS } from "../../health/index.ts";
 import type { Alert } from "../alert.ts";
 import { quotaUsed } from "../expressions.ts";
@@ -13,8 +13,8 @@ const treesDiffer: Alert = {
     `increase(digest_mismatches_count{$scope}[${LIMITS.mismatchHours}h]) > 0 and ` +
     "digest_mismatches_count{$scope} > 0",
   minutes: 0,
-  condition: "a member has other data than the leader",
-  summary: "Member $member of $ensemble has other data than the leader",
+  condition: "a member's data has diverged from the leader's",
+  summary: "Member $member of $ensemble has diverged from the leader",
   meaning:
     "After a transaction, the digest of this member's tree differed from the leader's. The " +
     "cause is bad memory, files from a wrong copy, or a bug. A member normally repairs " +
@@ -23,7 +23,7 @@ const treesDiffer: Alert = {
   impact:
     "Clients of this member may read wrong data. If it becomes the leader, that data spreads.",
   diagnosis: [
-    { text: "Read at which transaction the trees differ.", ...searchLog("digest is not") },
+    { text: "Find the transaction at which it diverged.", ...searchLog("digest is not") },
     {
       text:
         "Find the leader. If all its followers have this alert, the leader is the one with the " +
@@ -48,34 +48,34 @@ const historyDamaged: Alert = {
   expression:
     "ensemble_resyncing_after_damage{$scope} == 1 or ensemble_quarantined_histories{$scope} > 0",
   minutes: 10,
-  condition: "a member has moved damaged files aside",
-  summary: "Member $member of $ensemble has moved damaged files aside",
+  condition: "a member has quarantined corrupt files",
+  summary: "Member $member of $ensemble has quarantined corrupt files",
   meaning:
-    "The member found a damaged log or snapshot at its start, or its tree differed from the " +
-    "quorum's. It moved its files to a folder `quarantine-<n>`, and asked the leader for all " +
-    "data. The alert ends when you remove that folder.",
+    "The member found a corrupt log or snapshot at startup, or its data diverged from the " +
+    "quorum's. It moved its files to a `quarantine-<n>` directory, and requested a full resync. " +
+    "The alert resolves when you remove that directory.",
   impact:
-    "The member has no vote until it has the data again. Nothing is lost while the other " +
-    "members are healthy. The disk may corrupt more files.",
+    "The member cannot vote until it has resynced. Nothing is lost while the other members are " +
+    "healthy. The disk may corrupt more files.",
   diagnosis: [
-    { text: "See whether the member serves again.", ...status },
-    { text: "Read which file was damaged, and how.", ...searchLog("Damaged history") },
+    { text: "Check whether the member is serving again.", ...status },
+    { text: "Find the corrupt file and the error.", ...searchLog("Damaged history") },
   ],
   mitigation: [
-    { text: "The member does not serve: it needs a leader. Bring the other members back first." },
+    { text: "The member is not serving: it needs a leader. Bring the other members back first." },
     {
       text:
-        "Files were changed by hand: the folder may have the only copy of some writes. Save " +
-        "them with `ensemble export / --archive FOLDER`.",
+        "Files were changed manually: the directory may hold the only copy of some writes. Save " +
+        "them with `ensemble export / --archive DIRECTORY`.",
     },
     {
-      text: "The member serves: check its disk and memory, and then remove the damaged files.",
+      text: "The member is serving: check its disk and memory, then remove the corrupt files.",
       machine: ["rm -r $DATA/version-2/quarantine-*"],
       kubernetes: [
         "kubectl exec -n $NS $POD -- sh -c 'rm -r /var/lib/ensemble/*/version-2/quarantine-*'",
       ],
     },
-    { text: "It happens again: replace the disk. The leader fills an empty one." },
+    { text: "The corruption recurs: replace the disk. The member resyncs from the leader." },
   ],
   pages: ["reference/files.md", "operate/recovery.md"],
 };
@@ -91,8 +91,8 @@ const quotaNearlyUsed: Alert = {
   condition: "a quota is more than 90 % used",
   summary: "/{{ $labels.key }} in $ensemble uses {{ $value | humanizePercentage }} of its quota",
   meaning:
-    "A subtree has nearly as many nodes or bytes as its quota allows. The label `key` is the " +
-    "first part of its path. The commands here use `/app` in its place.",
+    "A subtree is close to its znode or byte quota. The `key` label is its top-level znode. The " +
+    "commands here use `/app` as an example.",
   impact:
     "With a hard quota and `enforceQuota=true`, writes above the quota fail. Otherwise the " +
     "servers only log them.",
@@ -101,9 +101,9 @@ const quotaNearlyUsed: Alert = {
     { text: "Compare the limit with the usage.", ...shell("listquota /app") },
   ],
   mitigation: [
-    { text: "The application leaks nodes: ask its owner to delete those that it does not need." },
+    { text: "The application leaks znodes: ask its owner to delete the unneeded ones." },
     {
-      text: "The growth is expected: raise the quota. `-N` limits nodes, and `-B` bytes.",
+      text: "The growth is expected: raise the quota. `-N` limits znodes, and `-B` bytes.",
       ...shell("setquota -N 200000 /app"),
     },
   ],
@@ -122,33 +122,34 @@ const counterRunsOut: Alert = {
     `predict_linear(${COUNTER}[${LIMITS.trendHours}h], ` +
     `${LIMITS.childCounter.trendDays} * 86400) > 2^31))`,
   minutes: 10,
-  condition: "a node has used 80 % of the numbers for its children, or will use all in two weeks",
+  condition: "a znode has used 80 % of its sequence numbers, or will run out within two weeks",
   summary:
-    "{{ $labels.path }} in $ensemble has used {{ $value | humanizePercentage }} of the numbers " +
-    "for its children",
+    "{{ $labels.path }} in $ensemble has used {{ $value | humanizePercentage }} of its sequence " +
+    "numbers",
   meaning:
-    "A node counts all children that were ever created below it, and sequential nodes get their " +
-    "numbers from that counter. It ends at 2,147,483,647, which takes 25 days at 1,000 creations " +
-    "a second. The label `path` names the node. The commands here use `/queue` in its place.",
+    "Each znode counts the children ever created under it, and numbers sequential children from " +
+    "that counter. The limit is 2,147,483,647, or 25 days at 1,000 creates per second. The " +
+    "`path` label names the znode. The commands here use `/queue` as an example.",
   impact:
     "None until the counter runs out. From then on, every sequential child gets the same " +
     "number, or fails with `NodeExists`: a queue stops, and a lock loses its order. Other " +
-    "creations still work. A node without sequential children needs no change.",
+    "creations still work. A znode without sequential children needs no change.",
   diagnosis: [
-    { text: "See how many numbers are left, under the check `counters`.", ...doctor },
+    { text: "See how many numbers are left in the `counters` check.", ...doctor },
     { text: "See which children it has now.", ...shell("ls /queue") },
   ],
   mitigation: [
     {
       text:
-        "You must recreate the node to reset its counter. Stop the clients that create children, " +
+        "You must recreate the znode to reset its counter. Stop the clients that create " +
+        "children, " +
         "and let the others finish their work: new children sort before all old ones. If the " +
         "application keeps these numbers elsewhere, as ClickHouse does, use its own way to " +
-        "recreate the node.",
+        "recreate the znode.",
     },
     {
       text:
-        "Recreate the node with its data, its ACL and its remaining children, and start the " +
+        "Recreate the znode with its data, its ACL and its remaining children, and start the " +
         "clients. Ephemeral children are lost.",
       machine: [
         "ensemble export /queue -s $SERVERS -o queue.jsonl",
@@ -157,7 +158,7 @@ const counterRunsOut: Alert = {
       ],
     },
     {
-      text: "Recreate the empty node, and give it its data and ACL again. Then start the clients.",
+      text: "Recreate the empty znode, and give it its data and ACL again. Then start the clients.",
       kubernetes: [...shell("delete /queue").kubernetes, ...shell("create /queue").kubernetes],
     },
   ],

@@ -13,10 +13,10 @@ import {
   status,
 } from "./steps.ts";
 
-const whatTakesSpace: Step = { text: "See what takes the space.", ...diskUsage };
+const whatTakesSpace: Step = { text: "Check disk usage.", ...diskUsage };
 
 const whenSlow: Step = {
-  text: "See when syncs were slow, and compare the times with other work on that disk.",
+  text: "Find the slow fsyncs in the log, and correlate them with other I/O on that disk.",
   ...searchLog("log was slow|disk is stalled"),
 };
 
@@ -25,7 +25,7 @@ const betterDisk: readonly Step[] = [
   {
     text:
       "The disk is throttled or worn out: give it more IOPS, or replace it. The log is fastest " +
-      "on a disk of its own (`dataLogDir`, or `spec.storage.logVolume` of a new Ensemble).",
+      "on a dedicated disk (`dataLogDir`, or `spec.storage.logVolume` of a new Ensemble).",
   },
 ];
 
@@ -37,7 +37,7 @@ const diskFull: Alert = {
   minutes: 1,
   condition: "a member's disk is full",
   summary: "The disk of member $member of $ensemble is full",
-  meaning: "The member cannot write its log. It continues by itself when there is space.",
+  meaning: "The member cannot write its transaction log. It resumes when space is available.",
   impact:
     "The member acknowledges no writes. The others continue while they are a majority, but disks " +
     "of the same size fill at about the same time.",
@@ -59,11 +59,11 @@ const volumeFills: Alert = {
   minutes: 30,
   condition: "a disk is 90 % full, or 60 % full and will be full in three days",
   summary:
-    "The {{ $labels.folder }} disk of member $member of $ensemble fills: " +
+    "The {{ $labels.folder }} disk of member $member of $ensemble is filling up: " +
     "{{ $value | humanizePercentage }} is free",
   meaning:
-    "Less than a tenth of the disk is free. Or less than 40 % is free, and at the rate of the " +
-    "last six hours the disk is full within three days.",
+    "Less than 10 % of the disk is free. Or less than 40 % is free, and the trend of the last " +
+    "six hours fills it within three days.",
   impact: "None yet. A member with a full disk acknowledges no writes.",
   diagnosis: [
     whatTakesSpace,
@@ -79,9 +79,9 @@ const diskStalls: Alert = {
   severity: "warning",
   expression: `max_over_time(ensemble_disk_stalled{$scope}[${LIMITS.diskStallMinutes}m]) == 1`,
   minutes: 10,
-  condition: "syncs of a member's disk hang",
+  condition: "fsync hangs on a member's disk",
   summary: "The disk of member $member of $ensemble stalls",
-  meaning: "A sync hangs, or syncs repeatedly take longer than `ensemble.disk.stallLimit`.",
+  meaning: "An fsync hangs, or fsyncs repeatedly take longer than `ensemble.disk.stallLimit`.",
   impact:
     "The member acknowledges nothing meanwhile, and steps down if it leads. Writes stop if a " +
     "majority stalls, as on shared storage.",
@@ -89,8 +89,8 @@ const diskStalls: Alert = {
   mitigation: [
     {
       text:
-        "The storage is cut off or broken: read the kernel's log on the member's machine, and " +
-        "repair the storage. The member continues by itself when the sync ends.",
+        "The storage is unreachable or faulty: check the kernel log on the member's host, and " +
+        "repair the storage. The member resumes when the fsync completes.",
     },
     ...betterDisk,
   ],
@@ -105,12 +105,11 @@ const diskSlow: Alert = {
     "histogram_quantile(0.99, rate(ensemble_fsync_duration_seconds_bucket{$scope}" +
     `[${LIMITS.latencyMinutes}m])) > $<syncMs>`,
   minutes: 10,
-  condition: "one sync in a hundred takes more than 100 ms",
-  summary: "Syncs of member $member of $ensemble take up to {{ $value | humanizeDuration }}",
-  meaning:
-    "One sync of the log in a hundred takes more than 100 ms. A good disk needs under 10 ms.",
+  condition: "p99 fsync latency is above 100 ms",
+  summary: "p99 fsync latency of member $member of $ensemble is {{ $value | humanizeDuration }}",
+  meaning: "The p99 fsync latency is above 100 ms. A healthy disk stays under 10 ms.",
   impact: "A write waits for a majority of the disks. So one slow disk of three does little harm.",
-  diagnosis: [{ text: "Compare the sync times of the members.", ...status }, whenSlow],
+  diagnosis: [{ text: "Compare the members' fsync latencies.", ...status }, whenSlow],
   mitigation: [moveLeader, ...betterDisk],
   pages: ["reference/performance.md"],
 };
@@ -123,7 +122,7 @@ const snapshotsFail: Alert = {
   minutes: 0,
   condition: "a snapshot failed in the last hour",
   summary: "Member $member of $ensemble could not write a snapshot",
-  meaning: "A snapshot failed. The alert ends an hour after the last failure.",
+  meaning: "A snapshot failed. The alert resolves an hour after the last failure.",
   impact:
     "No data is lost. Without a new snapshot no log is removed, so the disk fills and the next " +
     "start takes longer.",
@@ -134,7 +133,7 @@ const snapshotsFail: Alert = {
   mitigation: [
     growVolume,
     makeSpace,
-    { text: "The error is EACCES or EROFS: let the server's user write to `dataDir` again." },
+    { text: "The error is EACCES or EROFS: make `dataDir` writable by the server's user." },
   ],
   pages: ["reference/files.md"],
 };
@@ -150,18 +149,17 @@ const filesDeleted: Alert = {
   condition: "files that a member needs were deleted in the last hour, or are still missing",
   summary: "Files that member $member of $ensemble needs were deleted",
   meaning:
-    "The newest snapshot, a log after it, or a small file beside them was deleted, moved or " +
-    "replaced while the member ran. The member writes such files again. The alert ends an hour " +
-    "after that.",
+    "The latest snapshot, a later log or a metadata file was deleted, moved or replaced while " +
+    "the member was running. The member rewrites such files. The alert resolves an hour later.",
   impact:
-    "None once the files are back. Until then `ensemble status` calls the ensemble degraded, and " +
-    "a member that is killed lacks writes that it has acknowledged.",
+    "None once the files are rewritten. Until then `ensemble status` reports DEGRADED, and the " +
+    "member loses its copy of acknowledged writes if it is killed.",
   diagnosis: [
     { text: "See whether files are still missing. If so, do not stop the member.", ...status },
-    { text: "Read which files, and any error.", ...searchLog("next start|written again") },
+    { text: "Find the files and errors in the log.", ...searchLog("next start|written again") },
   ],
   mitigation: [
-    { text: "A job or a person deletes files to make room: stop that." },
+    { text: "A cleanup job or a user deletes files to free up space: stop that." },
     purge,
     { text: "The volume is no longer mounted: mount it again. Nothing is written in its place." },
     { text: "A file was overwritten: a new snapshot replaces it, given a quorum and space." },

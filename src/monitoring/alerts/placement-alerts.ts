@@ -18,11 +18,11 @@ const majorityInOnePlace: Alert = {
   summary: "The loss of one node or zone would stop {{ $labels.object }}",
   meaning:
     "So many voters run on one node, or in one zone, that the others cannot form a quorum. " +
-    "This can remain after a member was moved or replaced while a node was away.",
+    "This can remain after a member was moved or replaced while a node was down.",
   impact: "Clients are not affected yet. If that node or zone fails, the ensemble stops serving.",
   diagnosis: [
     {
-      text: "Read the condition FaultTolerant. It names the node or zone, and its members.",
+      text: "Check the FaultTolerant condition. It names the node or zone, and its members.",
       kubernetes: [SHOW_TOLERANCE],
     },
     { text: "See the node and the zone of each member.", kubernetes: status.kubernetes },
@@ -34,7 +34,10 @@ const majorityInOnePlace: Alert = {
         "first. The members restart one at a time, and stay with their volumes.",
       kubernetes: [patchSpec({ placement: { spreadOverZones: true } })],
     },
-    { text: "Another node or zone has room: move one of the members.", kubernetes: [MOVE_MEMBER] },
+    {
+      text: "Another node or zone has capacity: move one of the members.",
+      kubernetes: [MOVE_MEMBER],
+    },
     {
       text:
         "The cluster has fewer than three zones, and you accept that: tell the operator to " +

@@ -16,11 +16,10 @@ const memoryRunsOut: Alert = {
     "is usually data, which lives outside the JavaScript heap. With the label `area=heap`, " +
     "the heap is nearly full instead. It holds sessions, connections and watches.",
   impact:
-    "At the limit the member is killed. All members hold the same nodes, so all may be " +
-    "killed in turn.",
+    "At the limit the member is OOM-killed. All members hold the same data, so all may follow.",
   diagnosis: [
     { text: "Check the memory, the heap limit and swap.", ...doctor },
-    { text: "Find subtrees with many nodes.", ...largeParents },
+    { text: "Find subtrees with many znodes.", ...largeParents },
     { text: "If it is the heap, find the clients with many watches.", ...top },
   ],
   mitigation: [
@@ -46,8 +45,8 @@ const dataFillsMemory: Alert = {
     "ensemble_data_memory_bytes{$scope} / ensemble_data_memory_max_bytes{$scope} " +
     ">= $<dataRoomPercent>",
   minutes: 2,
-  condition: "the data takes 80 % of the memory that the leader allows it",
-  summary: "The data of $ensemble takes {{ $value | humanizePercentage }} of its room in memory",
+  condition: "data memory usage has reached 80 % of its limit",
+  summary: "$ensemble uses {{ $value | humanizePercentage }} of its data memory limit",
   meaning:
     "Every member holds all data in memory. The leader limits the data to what fits into the " +
     "smallest voter, and it is near that limit. Sessions and watches count too.",
@@ -62,7 +61,7 @@ const dataFillsMemory: Alert = {
       ...status,
     },
     {
-      text: "On the leader, see which writes are refused.",
+      text: "Check the leader's log for rejected writes.",
       ...searchAllLogs("The data nears|Write refused"),
     },
   ],
@@ -98,7 +97,7 @@ const filesRunOut: Alert = {
   summary:
     "Member $member of $ensemble uses {{ $value | humanizePercentage }} of its file descriptors",
   meaning: "The process is near its limit of open files. Each connection takes one.",
-  impact: "Near the limit the member refuses new clients. It keeps 128 descriptors for itself.",
+  impact: "Near the limit the member rejects new clients. It reserves 128 file descriptors.",
   diagnosis: [
     { text: "See which addresses hold many connections.", ...doctor },
     { text: "See what these clients do.", ...top },
@@ -140,13 +139,13 @@ const operatorFails: Alert = {
   mitigation: [
     {
       text:
-        "The error is Forbidden: the operator's Role lacks a right, often after an upgrade with " +
-        "`rbac.create=false`. Add the right that the error names.",
+        "The error is Forbidden: the operator's Role lacks a permission, often after an upgrade " +
+        "with `rbac.create=false`. Grant the permission that the error names.",
     },
     {
       text:
-        "The error names a webhook, or the API server does not answer: repair that. The operator " +
-        "retries by itself within five minutes.",
+        "The error names a webhook, or the API server is unreachable: fix that. The operator " +
+        "retries within five minutes.",
     },
   ],
   pages: ["kubernetes/operator.md"],

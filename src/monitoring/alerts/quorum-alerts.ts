@@ -8,8 +8,8 @@ const whoIsMissing: Step = { text: "See which members are missing, and why.", ..
 
 const brokenLinks: Step = {
   text:
-    "Members run but do not find each other: repair the network, the names or the certificates " +
-    "between them. They need each other's quorum and election ports (often 2888 and 3888).",
+    "Members are running but cannot reach each other: fix the network, DNS or certificates. They " +
+    "need each other's quorum and election ports (often 2888 and 3888).",
 };
 
 const noLeader: Alert = {
@@ -19,11 +19,11 @@ const noLeader: Alert = {
   expression: `sum by ($group) (up{$scope}) unless on ($group) ${LEADERS}`,
   firesWithoutTargets: true,
   minutes: 1,
-  condition: "no member reports that it leads",
-  summary: "No member of $ensemble reports that it leads; members that answer: {{ $value }}",
+  condition: "no member reports being the leader",
+  summary: "$ensemble has no reachable leader; members up: {{ $value }}",
   meaning:
-    "No member reports that it leads. A leader needs a majority of the voters: two of three, or " +
-    "three of five. If no member answers Prometheus, all are down or Prometheus is cut off.",
+    "No member reports being the leader. A leader needs a quorum of voters: two of three, or " +
+    "three of five. If all scrapes fail, the members are down or unreachable from Prometheus.",
   impact:
     "Without a leader, clients can neither read nor write. Acknowledged data is safe, and no " +
     "session expires meanwhile.",
@@ -34,9 +34,9 @@ const noLeader: Alert = {
     brokenLinks,
     {
       text:
-        "The status shows a leader: clients are served, and only Prometheus is cut off. Read the " +
-        "error on its Targets page. On Kubernetes, check `spec.networkPolicy.monitoring` and " +
-        "`spec.metrics.serviceMonitor`.",
+        "The status shows a leader: clients are served, and only scraping fails. Check the error " +
+        "on the Prometheus Targets page. On Kubernetes, check `spec.networkPolicy.monitoring` " +
+        "and `spec.metrics.serviceMonitor`.",
     },
     {
       text:
@@ -74,9 +74,9 @@ const memberDown: Alert = {
   severity: "warning",
   expression: "up{$scope} == 0",
   minutes: 10,
-  condition: "a member does not answer Prometheus",
-  summary: "Member $member of $ensemble does not answer",
-  meaning: "Prometheus cannot read this member's metrics. The member is down, or cut off.",
+  condition: "Prometheus cannot scrape a member",
+  summary: "Member $member of $ensemble is down or unreachable",
+  meaning: "Prometheus cannot scrape this member. It is down or unreachable.",
   impact:
     "Its clients have moved to other members. The ensemble tolerates one failure fewer than " +
     "usual.",
@@ -86,8 +86,8 @@ const memberDown: Alert = {
     lostNode,
     {
       text:
-        "The member serves: only its metrics port is out of reach. Read the error on " +
-        "Prometheus's Targets page, and check `metricsProvider.httpHost` and the firewall.",
+        "The member is serving: only its metrics port is unreachable. Check the error on the " +
+        "Prometheus Targets page, `metricsProvider.httpHost` and the firewall.",
     },
     { text: "The member was removed on purpose: remove it from Prometheus's targets." },
   ],
@@ -102,12 +102,12 @@ const followersNotInSync: Alert = {
   minutes: 10,
   condition: "a voter is not in sync with the leader",
   summary: "Only {{ $value }} voters of $ensemble are in sync",
-  meaning: "A voter is not following the leader: it is down, cut off, or cannot catch up.",
+  meaning: "A voter is not following the leader: it is down, partitioned, or cannot catch up.",
   impact: "Clients are served. The ensemble tolerates one failure fewer than usual.",
   diagnosis: [
     whoIsMissing,
     {
-      text: "If the member runs, read in the leader's log why the leader drops it.",
+      text: "If the member is running, check the leader's log for why it was dropped.",
       ...searchAllLogs("Dropping learner|Synchronising learner"),
     },
   ],
@@ -117,7 +117,7 @@ const followersNotInSync: Alert = {
     { text: "The member is synchronising: wait. A large tree takes minutes on a slow link." },
     {
       text:
-        "The leader drops it again and again: its disk or its link is too slow for the writes. " +
+        "The leader drops it repeatedly: its disk or its link is too slow for the writes. " +
         "Move it to a faster one, or raise `syncLimit` and `ensemble.learnerQueueMaxInKb`.",
     },
   ],
@@ -133,22 +133,22 @@ const leaderFlaps: Alert = {
     "round(sum by ($group) (increase(leader_unavailable_time_count{$scope}" +
     `[${LIMITS.newLeaders.minutes}m]))) > $<newLeaders>`,
   minutes: 0,
-  condition: "more than three new leaders in half an hour",
-  summary: "$ensemble has had {{ $value }} new leaders in half an hour",
+  condition: "more than three leader changes in 30 minutes",
+  summary: "$ensemble has had {{ $value }} leader changes in 30 minutes",
   meaning:
-    "The leadership keeps moving. A rolling restart moves it once or twice, so several " +
-    "rolling restarts in a row also raise this alert.",
-  impact: "Each election disconnects all clients for a moment. Orderly hand-overs do not.",
+    "The leader changes frequently. A rolling restart changes it once or twice, so several " +
+    "rolling restarts in a row also fire this alert.",
+  impact: "Each election briefly disconnects all clients. Leadership transfers do not.",
   diagnosis: [
-    { text: "Read why members gave up their leader.", ...searchAllLogs("Looking for a leader") },
+    { text: "Find what triggered the elections.", ...searchAllLogs("Looking for a leader") },
     { text: "Check disks, memory and timeouts.", ...doctor },
   ],
   mitigation: [
-    { text: "The reason is a stalled disk: follow the runbook of EnsembleDiskStalls." },
+    { text: "The reason is a stalled disk: follow the EnsembleDiskStalls runbook." },
     {
       text:
-        "The leader's process restarts: read the end of its log. If the system kills it, follow " +
-        "the runbook of EnsembleMemoryRunsOut.",
+        "The leader's process restarts: check the end of its log. If it is OOM-killed, follow " +
+        "the EnsembleMemoryRunsOut runbook.",
     },
     {
       text:

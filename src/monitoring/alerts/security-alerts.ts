@@ -37,7 +37,8 @@ const certificateExpires: Alert = {
   mitigation: [
     {
       text:
-        "The certificate is yours: renew it, and replace the file or the Secret. Servers load it " +
+        "You manage the certificate: renew it, and replace the file or the Secret. Servers load " +
+        "it " +
         "without a restart.",
     },
     {
@@ -61,12 +62,12 @@ const crlExpires: Alert = {
     "A {{ $labels.use }} revocation list of member $member of $ensemble expires in " +
     "{{ $value | humanizeDuration }}",
   meaning: "A revocation list expires within six hours. Servers do not fetch new lists themselves.",
-  impact: "After that, all new handshakes with certificates of its authority fail.",
+  impact: "After that, all new TLS handshakes with certificates from its CA fail.",
   diagnosis: [{ text: "See which list expires, and when.", ...askMember("tls") }],
   mitigation: [
     {
       text:
-        "Get a new list from the authority. Replace the file that `ensemble.ssl.crlFile` or " +
+        "Get a new CRL from the CA. Replace the file that `ensemble.ssl.crlFile` or " +
         "`ensemble.ssl.quorum.crlFile` names, on every member. Servers load it within seconds.",
     },
     { text: "Then repair the job that should have replaced it." },
@@ -80,11 +81,9 @@ const tlsFilesRefused: Alert = {
   severity: "warning",
   expression: "ensemble_tls_files_refused{$scope} == 1",
   minutes: 10,
-  condition: "a member cannot use its changed certificates",
-  summary: "Member $member of $ensemble cannot use its changed {{ $labels.use }} certificates",
-  meaning:
-    "The files for TLS have changed and are unusable. The member keeps using the previous " +
-    "ones.",
+  condition: "a member failed to reload its certificates",
+  summary: "Member $member of $ensemble failed to reload its {{ $labels.use }} certificates",
+  meaning: "The updated TLS files are invalid. The member keeps using the previous ones.",
   impact: "None yet. But the member may fail at its next start: do not restart it now.",
   diagnosis: [{ text: "Read the reason in the field `refusal`.", ...askMember("tls") }],
   mitigation: [
@@ -112,7 +111,7 @@ const leftOpen: Alert = {
   meaning:
     "The safety report has a finding that it did not have a day ago. The alert ends after a day, " +
     "even if the finding stays.",
-  impact: "Strangers may be able to read or change data, or to connect. The finding tells which.",
+  impact: "Unauthorised clients may be able to connect, read or write. See the finding.",
   diagnosis: [
     {
       text: "Read the finding and its advice.",
@@ -123,8 +122,8 @@ const leftOpen: Alert = {
     { text: "A setting has changed: undo the change, or follow the advice." },
     {
       text:
-        "A client has created open nodes: ask its owner to correct its ACLs, and to close these " +
-        "nodes with `setAcl -R` in the shell.",
+        "A client created znodes with open ACLs: ask its owner to fix the client, and to " +
+        "restrict those znodes with `setAcl -R` in the shell.",
     },
     { text: "The change is intended: silence the alert for a day." },
   ],

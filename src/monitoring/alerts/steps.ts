@@ -63,15 +63,15 @@ export const diskUsage: Commands = {
 };
 
 export const whyStopped: Step = {
-  text: "If a member does not answer, read why it stopped. The last lines name the cause.",
+  text: "If a member is down, check the end of its log for the cause.",
   machine: ["tail $LOG"],
   kubernetes: ["kubectl describe pod -n $NS $POD", "kubectl logs -n $NS $POD --previous --tail 10"],
 };
 
 export const startMember: Step = {
   text:
-    "A member is stopped: fix the cause in its log, and start it with its data. It catches up by " +
-    "itself. `ensemble up` and Kubernetes restart members without your help.",
+    "A member is stopped: fix the error in its log, and start it with its data. It catches up " +
+    "automatically. `ensemble up` and Kubernetes restart members for you.",
 };
 
 export const MOVE_MEMBER = "kubectl ensemble move $NAME -n $NS --member $POD";
@@ -79,13 +79,13 @@ export const MOVE_MEMBER = "kubectl ensemble move $NAME -n $NS --member $POD";
 export const lostNode: Step = {
   text:
     "A member's node is lost: bring it back, or replace the member while a majority serves " +
-    "without it. Without a majority, delete its pod by force only if the node is certainly off.",
+    "without it. Without a majority, force-delete its pod only if the node is certainly off.",
   kubernetes: [MOVE_MEMBER],
 };
 
 export const growVolume: Step = {
   text:
-    "The volume is too small: enlarge it, here to 20Gi. The StorageClass must allow expansion. " +
+    "The volume is too small: expand it, here to 20Gi. The StorageClass must allow expansion. " +
     "If the log has its own volume, raise `logVolume.size` instead.",
   kubernetes: [patchSpec({ storage: { size: "20Gi" } })],
 };
@@ -98,12 +98,12 @@ export const purge: Step = {
 
 export const makeSpace: Step = {
   text:
-    "Other files take the space: move them away, or enlarge the disk. The server does not need " +
+    "Other files take the space: move them away, or expand the disk. The server does not need " +
     "`quarantine-*`, `given-up-*` or `before-*`, but they may have the only copy of some writes.",
 };
 
 export const moveLeader: Step = {
-  text: "The member is the leader: move the leadership. Clients keep their connections.",
+  text: "The member is the leader: transfer leadership. Clients keep their connections.",
   machine: ["ensemble transfer-leader -s $SERVERS"],
   kubernetes: ["kubectl ensemble transfer-leader $NAME -n $NS"],
 };
@@ -129,6 +129,6 @@ export const replaceData: readonly Step[] = [
 
 export const limitClient: Step = {
   text:
-    "One client makes the load: stop it, or ask its owner to. To protect the others from now on, " +
-    "limit its rate with `ensemble.limits`.",
+    "One client causes the load: stop it, or ask its owner to. To protect other clients, " +
+    "rate-limit it with `ensemble.limits`.",
 };

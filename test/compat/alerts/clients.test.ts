@@ -47,7 +47,9 @@ describeWithPrometheus("Alerts of a server", () => {
     const to = ["-s", ensemble.connectString()];
     const findings = async () =>
       (await runDoctor("--only", "counters", ...to)).findings("counters");
-    expect(await findings()).toEqual([expect.stringContaining("/log has used all numbers")]);
+    expect(await findings()).toEqual([
+      expect.stringContaining("/log has exhausted its sequence numbers"),
+    ]);
 
     const file = path.join(temporaryFolder(), "log.jsonl");
     const run = (...args: string[]) => runCommand(process.execPath, [ENTRY_POINT, ...args]);

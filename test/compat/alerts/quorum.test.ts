@@ -55,7 +55,7 @@ describeWithPrometheus("Alerts of three servers", () => {
       setup: "plain",
       alert: "EnsembleHasNoLeader",
       labels: { severity: "critical" },
-      summary: "No member of demo reports that it leads; members that answer: 1",
+      summary: "demo has no reachable leader; members up: 1",
       description: [
         impact,
         "First step: See which members are missing, and why.",

@@ -120,7 +120,7 @@ describeWithPrometheus("The shipped files", () => {
       // Pending alerts do not count, and none has had the time to fire.
       await expect.poll(findEmpty, patience).toEqual(["Firing alerts"]);
       await expect.poll(() => valuesOf("Voters in sync"), patience).toEqual([3]);
-      await expect.poll(() => valuesOf("Voters that may fail"), patience).toEqual([1]);
+      await expect.poll(() => valuesOf("Failures tolerated"), patience).toEqual([1]);
       const health = async (): Promise<string[]> =>
         (await ask("rules")).data.groups.flatMap(({ rules }) => rules.map((rule) => rule.health));
       await expect.poll(health, patience).toEqual(ALERTS.map(() => "ok"));
