@@ -20,7 +20,7 @@ export type AdminBody = Readonly<Record<string, unknown>>;
 export interface AdminOptions extends AskOptions {
   /** @default GET */
   readonly method?: "GET" | "POST";
-  /** For commands that need the rights of the root node. */
+  /** For commands that require all permissions on `/`. */
   readonly login?: RootLogin;
   /** The header of one known login, such as `digest user:password`. */
   readonly authorization?: string;
@@ -40,7 +40,7 @@ interface Page {
 /** ZooKeeper has no code for these cases, only these words. */
 const NOT_SERVING = "not currently serving";
 const UNKNOWN_COMMAND = "Unknown command";
-const OTHER_STORES = "its HTTPS uses the stores of ssl.quorum, not those for clients";
+const OTHER_STORES = "admin HTTPS uses the ssl.quorum stores, not the client stores";
 
 /**
  * Returns the admin port of a member: the given one, or else the one in its report. By default it
@@ -88,7 +88,7 @@ export function readAnswer<Name extends AdminName>(
 ): Answer<AdminAnswer<Name>> {
   const parsed = safeParse(ADMIN_COMMANDS[name], body);
   if (parsed.success) return { ok: true, value: parsed.output };
-  return failure("badAnswer", "its answer has another form");
+  return failure("badAnswer", "unexpected response format");
 }
 
 /** Runs a command, and leaves the fields of its answer unchecked. */
@@ -116,7 +116,7 @@ export async function askCommand(
     return failure("notAllowed", `HTTP status ${status}${reason === null ? "" : `: ${reason}`}`);
   }
   if (!isRecord(body) || !("command" in body && "error" in body)) {
-    const foreign = failure("badAnswer", `not an admin server's answer (HTTP status ${status})`);
+    const foreign = failure("badAnswer", `not an admin server response (HTTP status ${status})`);
     // An unknown command takes only GET.
     return status === 405 ? { ...foreign, isUnsupported: true } : foreign;
   }
@@ -159,7 +159,7 @@ export function askPage(
       response.on("error", fail).on("data", (chunk: Buffer) => {
         chunks.push(chunk);
         if (response.socket.bytesRead <= bytesMax) return;
-        finish(failure("badAnswer", "too long an answer"));
+        finish(failure("badAnswer", "response too large"));
       });
       response.on("end", () => {
         const body = parseWithBigints(Buffer.concat(chunks).toString());

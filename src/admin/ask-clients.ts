@@ -1,4 +1,4 @@
-/** Reads a server's connections and ephemeral nodes: with a word, or else at the admin port. */
+/** Reads connections and ephemeral znodes by four-letter word, or else from the admin port. */
 import type { ServerAddress } from "../client/index.ts";
 import { formatHex } from "../wire/index.ts";
 import { askAdmin } from "./ask-admin.ts";

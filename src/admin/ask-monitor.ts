@@ -25,7 +25,7 @@ export function textsOf(body: AdminBody): Map<string, string> {
   return new Map(Object.entries(body).map(([name, value]) => [name, String(value)]));
 }
 
-/** Returns a summary's 99th percentile, of the last minutes if the server tells that. */
+/** Returns a summary's p99, over a recent window if the server reports one. */
 export function p99Of(monitor: Monitor, name: string): number | null {
   const count = monitor.get(`cnt_${name}`) ?? monitor.get(`${name}_count`);
   if (numberOf(count) === 0) return null;

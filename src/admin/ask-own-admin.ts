@@ -5,7 +5,7 @@ import type { AdminName, AdminAnswer } from "./commands.ts";
 import { failure, type Answer, type Member } from "./member.ts";
 import type { ServerReport } from "./parse-words.ts";
 
-/** The options of a command that changes something. A leader gives up a hand-over after 5 s. */
+/** Options for mutating commands. A leadership transfer times out after 5 s. */
 export const CHANGE = { method: "POST", timeoutMs: 15_000 } as const;
 
 /** Runs a command whose answer has `server_id`. A failure names the port, and what to check. */
@@ -16,7 +16,7 @@ export async function askOwnAdmin<Name extends AdminName>(
   options: AdminOptions,
 ): Promise<Answer<AdminAnswer<Name>>> {
   const admin = adminOf(member, report, options);
-  if (admin === null) return failure("unreachable", "the admin server is off");
+  if (admin === null) return failure("unreachable", "the admin server is disabled");
   const answer = await askCommand(admin, name, options);
   const port = `the admin port ${formatAddress(admin)}`;
   if (!answer.ok) {
@@ -24,7 +24,7 @@ export async function askOwnAdmin<Name extends AdminName>(
       answer.code === "connectionRefused"
         ? "; run this on its machine, or see admin.serverAddress"
         : "";
-    return failure(answer.code, `${port} fails (${answer.message})${advice}`);
+    return failure(answer.code, `cannot query ${port} (${answer.message})${advice}`);
   }
   // Behind a tunnel or a container's port, the reported number may lead to another server.
   if (answer.value["server_id"] !== (report.id ?? 0)) {

@@ -26,7 +26,7 @@ export async function askWord(
     return failure("notAllowed", `'${name}' is not in 4lw.commands.whitelist`);
   }
   if (answer.value.startsWith("This ZooKeeper instance is not currently serving")) {
-    return failure("notServing", "the server does not serve");
+    return failure("notServing", "the server is not serving");
   }
   return answer;
 }
@@ -50,7 +50,7 @@ export async function askServer(
   );
   if (!answer.ok) return answer;
   const value = parseSrvr(answer.value, isLocal);
-  return value === null ? failure("badAnswer", "not a ZooKeeper's answer") : { ok: true, value };
+  return value === null ? failure("badAnswer", "not a ZooKeeper response") : { ok: true, value };
 }
 
 function exchange(
@@ -78,14 +78,14 @@ function exchange(
     });
     socket.on("data", (chunk: Buffer) => {
       chunks.push(chunk);
-      if (socket.bytesRead > ANSWER_BYTES_MAX) finish(failure("badAnswer", "too long an answer"));
+      if (socket.bytesRead > ANSWER_BYTES_MAX) finish(failure("badAnswer", "response too large"));
     });
     // ZooKeeper may reset the connection after its answer.
     socket.on("error", (error: Error) => {
       finish(chunks.length > 0 ? undefined : failureOfError(error, isConnected));
     });
     socket.on("close", () => {
-      finish(chunks.length > 0 ? undefined : failure("closed", "closed without an answer"));
+      finish(chunks.length > 0 ? undefined : failure("closed", "closed without a response"));
     });
   });
 }

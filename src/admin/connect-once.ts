@@ -72,19 +72,19 @@ async function stateOf(server: ServerAddress, tls?: TlsOptions): Promise<string>
   if (answer.ok) {
     const { mode, causes } = answer.value;
     const others = causes.filter(({ code }) => code !== "looking-for-leader");
-    const noQuorum = "runs but has no quorum: it waits for other servers";
+    const noQuorum = "is running but has no quorum: waiting for other servers";
     const isLooking = causes.length === 0 || others.length < causes.length;
-    const notServing = isLooking ? noQuorum : "runs but does not serve";
-    const state = mode === null ? notServing : `serves now, as ${mode}`;
+    const notServing = isLooking ? noQuorum : "is running but not serving";
+    const state = mode === null ? notServing : `is now serving as ${mode}`;
     return [state, ...others.map(({ message }) => message)].join(". ");
   }
-  if (answer.code === "silent") return "accepts connections but is silent: is it frozen?";
+  if (answer.code === "silent") return "accepts connections but does not respond: is it frozen?";
   if (answer.code !== "closed" && answer.code !== "badAnswer") {
-    return `cannot be reached: ${answer.message}`;
+    return `is unreachable: ${answer.message}`;
   }
-  if (tls !== undefined) return `accepts TLS but does not answer: ${suspectOwnCertificate(tls)}`;
-  const limit = "Or has this host used up maxClientCnxns?";
-  return `accepts connections but does not answer: is it a TLS port, or another service? ${limit}`;
+  if (tls !== undefined) return `accepts TLS but does not respond: ${suspectOwnCertificate(tls)}`;
+  const limit = "Or has this host reached maxClientCnxns?";
+  return `accepts connections but does not respond: is it a TLS port, or another service? ${limit}`;
 }
 
 function suspectOwnCertificate({ cert }: TlsOptions): string {

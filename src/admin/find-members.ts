@@ -1,6 +1,6 @@
 /**
  * Finds all servers of an ensemble from a connection string that may name only one. If no server
- * tells the configuration, the members are the servers of the string.
+ * reports the configuration, the members are the servers of the string.
  */
 import { lookup } from "node:dns/promises";
 import { setTimeout as delay } from "node:timers/promises";

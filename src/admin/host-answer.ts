@@ -4,15 +4,15 @@ import { codedWarnings, number, text } from "./fields.ts";
 
 const folder = v.object({
   key: v.picklist(["dataDir", "dataLogDir"]),
-  /** Absolute, with links resolved. The folder may not exist yet. */
+  /** Absolute, with links resolved. The directory may not exist yet. */
   path: text,
-  /** The folder itself, or the nearest one above it that exists. */
+  /** The directory itself, or the nearest one above it that exists. */
   existingPath: text,
-  /** Null except on Linux. `root` is the mounted folder: not `/` for a container's volume. */
+  /** Null except on Linux. `root` is the mounted directory: not `/` for a container's volume. */
   mount: v.nullable(v.object({ point: text, type: text, root: text })),
   /** Null if the file system does not report it. */
   space: v.nullable(v.object({ totalBytes: number, freeBytes: number })),
-  /** The server's files on this file system, in both folders. */
+  /** The server's files on this file system, in both directories. */
   history: v.object({
     /** The size of the newest snapshot; 0 if there is none. */
     snapshotBytes: number,
@@ -72,7 +72,7 @@ const answer = v.object({
     /** Since the start; null before the first sync of the log. */
     syncP99Ms: v.nullable(number),
   }),
-  /** The lines of the members in force; null for a standalone server. */
+  /** The active server lines; null for a standalone server. */
   members: v.nullable(text),
   /** The keys that are set, without secrets. */
   settings: v.array(v.object({ key: text, value: text })),

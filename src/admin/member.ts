@@ -1,4 +1,4 @@
-/** The servers that a command asks, and the ways in which a question can fail. */
+/** The servers that a command queries, and how a request can fail. */
 import { plainSocketError, type ServerAddress, type TlsOptions } from "../client/index.ts";
 import type { QuorumConfig } from "../wire/index.ts";
 
@@ -16,7 +16,7 @@ export interface Member {
   readonly tls?: TlsOptions;
   /** Whether the configuration has no client port, so that another server's port is assumed. */
   readonly isPortAssumed?: boolean;
-  /** Whether the address may be that of several members, so that `id` only stands for a vote. */
+  /** Whether the address could belong to several members; `id` then only counts for quorum. */
   readonly isIdGuessed?: boolean;
   /** Whether it is known not to run, as a member without a running pod. */
   readonly isStopped?: boolean;
@@ -38,7 +38,7 @@ export interface Members {
 
 export interface AskOptions {
   readonly tls?: TlsOptions | undefined;
-  /** Limit for one question with its whole answer. @default 2000 */
+  /** Timeout for one request, including the whole response. @default 2000 */
   readonly timeoutMs?: number | undefined;
 }
 
@@ -46,7 +46,7 @@ export const ANSWER_MS_MAX = 2000;
 
 /** The ensemble that a command looks at, once or repeatedly. */
 export interface AskedEnsemble {
-  /** Returns the members for the next look. */
+  /** Returns the members for the next poll. */
   readonly find: () => Promise<Members>;
   readonly options: AskOptions;
   /** The command line that checks this ensemble's set-up, for advice. */
@@ -73,7 +73,7 @@ export type FailureCode =
   | "notAllowed"
   | "notServing";
 
-/** A question without a usable answer. */
+/** A failed request. */
 export interface Failure {
   readonly ok: false;
   readonly code: FailureCode;
@@ -95,7 +95,7 @@ export function failure(code: FailureCode, message: string): Failure {
 /** Returns the failure for a time limit that has passed. */
 export function failureOfTimeout(isConnected: boolean, timeoutMs: number): Failure {
   return isConnected
-    ? failure("silent", `no answer within ${timeoutMs} ms`)
+    ? failure("silent", `no response within ${timeoutMs} ms`)
     : failure("unreachable", `no connection within ${timeoutMs} ms`);
 }
 
@@ -106,7 +106,7 @@ export function failureOfError(error: NodeJS.ErrnoException, isConnected: boolea
   const message = plainSocketError(error).message || `connect ${code}`;
   if (code === "ECONNREFUSED") return failure("connectionRefused", message);
   if (code === "ENOTFOUND" || code === "EAI_AGAIN") return failure("unknownHost", message);
-  // A server that hangs up at once may do so before the news of the connection.
+  // An immediate reset can arrive before the 'connect' event.
   if (code === "ECONNRESET" || code === "EPIPE") return failure("closed", message);
   if (!isConnected) return failure("unreachable", message);
   return failure(code.startsWith("HPE_") ? "badAnswer" : "tlsFailed", message);

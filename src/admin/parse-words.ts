@@ -40,11 +40,11 @@ export interface DataRoom {
   /** The voter with the least memory, and its limit. */
   readonly serverId: number;
   readonly memoryBytes: number;
-  /** Only if the room is not ample, and the caller may list their parents. */
+  /** Only if memory is low or full, and the caller may list their parents. */
   readonly largest: readonly { path: string; bytes: number; nodes: number }[];
 }
 
-/** The answer to `srvr more`. Null stands for what the server does not tell. */
+/** The response to `srvr more`. Null means not reported. */
 export interface ServerReport {
   /** Null while the server does not serve. */
   readonly mode: Mode | null;
@@ -56,12 +56,12 @@ export interface ServerReport {
   readonly received: number | null;
   readonly outstanding: number | null;
   readonly nodes: number | null;
-  /** Whether the server has added details. ZooKeeper tells none of the fields below. */
+  /** Whether the server has added details. ZooKeeper reports none of the fields below. */
   readonly hasDetails: boolean;
   readonly id: number | null;
   readonly ensembleId: string | null;
   readonly historyId: string | null;
-  /** Its history with the branch, also while it does not serve. 0.2.0 does not tell it. */
+  /** Its history with the branch, also while it does not serve. 0.2.0 does not report it. */
   readonly standing: Standing | null;
   readonly adminPort: number | null;
   /** The loopback address of the admin port, if the server runs on this machine. */
@@ -77,15 +77,15 @@ export interface ServerReport {
   readonly failedReloads: string | null;
   /** On a leader: the learners that are in sync, and the last zxid that each has confirmed. */
   readonly learners: ReadonlyMap<number, bigint>;
-  /** Only a leader or a standalone server tells it. */
+  /** Only a leader or a standalone server reports it. */
   readonly dataRoom: DataRoom | null;
-  /** The conditions of alerts that hold; null if the server does not evaluate itself. */
+  /** Active alerts; null if the server does not evaluate its own health. */
   readonly concerns: readonly Concern[] | null;
   /** Only if the caller may read it. */
   readonly config: QuorumConfig | null;
 }
 
-/** Whether a server takes clients. With `leaderServes=no`, a leader is well and takes none. */
+/** Whether a server accepts clients. With `leaderServes=no`, a healthy leader does not. */
 export function takesClients({ mode, causes }: ServerReport): boolean {
   return mode !== null && causes.every(({ code }) => code !== "not-accepting-clients");
 }

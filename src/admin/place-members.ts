@@ -71,7 +71,7 @@ export function placeSeeds(
     else if (!rest.some(isHere))
       rest.push({ ...memberAt(address, id), ...(isForeign && { isForeign }) });
   }
-  // The seeds that tell no id are members without an address, if there are enough of those.
+  // Assign seeds without an id to members without an address, if there are enough of those.
   const open = members.filter(({ address }) => address === null);
   const nameless = rest.filter(({ id, isForeign }) => id === null && isForeign !== true);
   if (nameless.length > open.length) return [...members, ...rest];
@@ -83,7 +83,7 @@ export function placeSeeds(
   return [...placed, ...rest.filter((member) => !nameless.includes(member))];
 }
 
-/** Returns null for an id that another server has too, with the ports that belong to it. */
+/** Returns null if another server has the same id and holds that id's ports. */
 function trustedId({ id, lacksPort }: Seed, seeds: readonly Seed[]): number | null {
   const isCopied =
     lacksPort === true && seeds.some((other) => other.id === id && other.lacksPort !== true);

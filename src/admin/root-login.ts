@@ -1,6 +1,6 @@
 /**
- * Logs in at an admin port with the logins that a tool has for the client port. A request has room
- * for one of them, so they are tried in turn.
+ * Authenticates to an admin port with a tool's client credentials. A request carries only one
+ * credential, so they are tried in turn.
  */
 import { isLoopback, messageOf } from "../base/index.ts";
 import { negotiatorOf, type Access, type Negotiator } from "../client/index.ts";
@@ -20,11 +20,11 @@ interface Login {
 const SENT_IN_CLEAR = new Set(["ip", "digest"]);
 const BY_ADDRESS: Login = { scheme: "ip" };
 
-/** Logs in for the commands that need the rights of the root node. */
+/** Authenticates for commands that require all permissions on `/`. */
 export class RootLogin {
   readonly #logins: () => AdminLogins | Promise<AdminLogins>;
   #negotiator: Negotiator | undefined;
-  /** The place of the login that comes first, because each refusal is a line in the audit log. */
+  /** Index of the last accepted login. It is tried first, because every failure is audited. */
   #worked = 0;
 
   /** @param logins - called only when the own address is refused. */
@@ -32,7 +32,7 @@ export class RootLogin {
     this.#logins = logins;
   }
 
-  /** Asks with each login until one is accepted. A refusal tells what became of each. */
+  /** Tries each login until one is accepted. A failure lists why each was rejected. */
   async try<Value>(
     admin: AdminAddress,
     ask: (authorization: string) => Promise<Answer<Value>>,

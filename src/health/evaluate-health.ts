@@ -7,7 +7,7 @@ import type { AlertName, ALERT_CATALOG } from "./alert-catalog.ts";
 import { LIMITS } from "./limits.ts";
 import type { Counts, Vitals } from "./vitals.ts";
 
-/** The condition of an alert that holds. */
+/** An active alert. */
 export interface Concern {
   readonly alert: string;
   /** A fault has just harmed clients, or may at any moment. Anything else is a warning. */
@@ -16,7 +16,7 @@ export interface Concern {
   readonly message: string;
 }
 
-/** Earlier figures of a member, the oldest first. Each list has even steps. */
+/** Earlier samples of a member, oldest first, at fixed intervals. */
 export interface Past {
   readonly hour: readonly Vitals[];
   readonly day: readonly Vitals[];
@@ -40,15 +40,15 @@ const HOUR_MS = 60 * MINUTE_MS;
 const DAY_MS = 24 * HOUR_MS;
 /** A shorter past shows no trend. */
 const TREND_MS_MIN = 10 * MINUTE_MS;
-/** An alert about latency needs a slow value in each of three windows, so one outlier is none. */
+/** Latency alerts need three slow values over three windows, so that one outlier cannot fire. */
 const SLOW_WINDOWS = 3;
 
 const RULES: Readonly<Record<MemberAlert, Rule>> = {
   EnsembleTreesDiffer: (subject) => {
     if (subject.now.hasOtherData === true)
-      return { fault: "it has other data than the other servers" };
+      return { fault: "its data has diverged from the other servers" };
     const count = growth(subject, "mismatches", LIMITS.mismatchHours * 60);
-    return count > 0 && "its digest was wrong in the last hour";
+    return count > 0 && "it had a digest mismatch in the last hour";
   },
   EnsembleVolumeFills: evaluateSpace,
   EnsembleDiskStalls: (subject) => {
@@ -63,28 +63,28 @@ const RULES: Readonly<Record<MemberAlert, Rule>> = {
   },
   EnsembleDiskSlow: (subject) =>
     isSlow(subject, "slowSyncs", "syncs") &&
-    `one sync of its log in a hundred takes about ${LIMITS.syncMs} ms or more`,
+    `its p99 fsync latency is about ${LIMITS.syncMs} ms or more`,
   EnsembleSnapshotsFail: (subject) =>
     growth(subject, "snapshotFailures", LIMITS.snapshotFailureHours * 60) > 0 &&
     "a snapshot failed in the last hour",
   EnsembleFilesDeleted: (subject) => {
     if ((subject.now.missingFiles ?? 0) > 0) {
-      return { fault: "files that its next start needs are missing: do not stop it" };
+      return { fault: "files required for startup are missing: do not stop it" };
     }
     const count = growth(subject, "deletedFiles", LIMITS.deletedFileHours * 60);
-    return count > 0 && "files that it needs were deleted in the last hour, and written again";
+    return count > 0 && "required files were deleted in the last hour, and have been rewritten";
   },
   EnsembleHistoryDamaged: (subject) => {
     if ((subject.now.quarantines ?? 0) === 0) return false;
     // Its clients may have read wrong data, and the cause is still there.
     const wasWrong = growth(subject, "repairs", LIMITS.mismatchHours * 60) > 0;
-    const fault = "it had other data than a quorum in the last hour, and has moved that aside";
-    return wasWrong ? { fault } : "it has moved damaged files aside";
+    const fault = "its data diverged from the quorum in the last hour, and was quarantined";
+    return wasWrong ? { fault } : "it has quarantined corrupt files";
   },
   EnsembleLeaderFlaps: (subject) => {
     const { count, minutes } = LIMITS.newLeaders;
     const leaders = growth(subject, "newLeaders", minutes);
-    return leaders > count && lately(`there were ${leaders} new leaders`, minutes);
+    return leaders > count && lately(`the leader changed ${leaders} times`, minutes);
   },
   EnsembleQuotaNearlyUsed: ({ now: { quotas = [] }, nameOf }) => {
     const [worst] = quotas.toSorted((left, right) => right.share - left.share);
@@ -94,9 +94,9 @@ const RULES: Readonly<Record<MemberAlert, Rule>> = {
   EnsembleCounterRunsOut: evaluateCounters,
   EnsembleWritesSlow: (subject) =>
     isSlow(subject, "slowWrites", "writes") &&
-    `one write in a hundred takes about ${LIMITS.writeMs} ms or more`,
+    `p99 write latency is about ${LIMITS.writeMs} ms or more`,
   EnsembleRequestsPileUp: ({ now: { outstanding = 0 } }) =>
-    outstanding > LIMITS.outstanding && `${formatCount(outstanding)} requests wait`,
+    outstanding > LIMITS.outstanding && `${formatCount(outstanding)} requests are outstanding`,
   EnsembleSessionsExpire: (subject) => {
     const { count, share, minutes } = LIMITS.expiredSessions;
     const expired = growth(subject, "expiredSessions", minutes);
@@ -105,7 +105,7 @@ const RULES: Readonly<Record<MemberAlert, Rule>> = {
   },
   EnsembleConnectionsRefused: (subject) =>
     growth(subject, "refusedConnections", LIMITS.refusalMinutes) > 0 &&
-    lately("it refused connections at a limit", LIMITS.refusalMinutes),
+    lately("it hit a limit and rejected connections", LIMITS.refusalMinutes),
   EnsembleRequestsTooLarge: (subject) =>
     growth(subject, "tooLarge", LIMITS.tooLargeMinutes) > 0 &&
     lately("a reply or a request was too large", LIMITS.tooLargeMinutes),
@@ -121,13 +121,13 @@ const RULES: Readonly<Record<MemberAlert, Rule>> = {
     evaluateEnd(now, "listsLeftSeconds", "revocation list", LIMITS.revocationListHours * HOUR_MS),
   EnsembleTlsFilesRefused: ({ now: { credentials = [] } }) => {
     const refused = credentials.find(({ isRefused }) => isRefused);
-    return refused !== undefined && `it cannot use its changed ${refused.use} certificates`;
+    return refused !== undefined && `it failed to reload its ${refused.use} certificates`;
   },
   EnsembleLeftOpen: ({ now, past }) => {
     const then = past.day.findLast(({ atMs }) => atMs <= now.atMs - LIMITS.newFindingDays * DAY_MS);
     const isNew = (code: string): boolean =>
       !code.endsWith("_ends_soon") && then?.safetyCodes?.includes(code) === false;
-    // Strangers may ask, so the message does not name the finding.
+    // Callers may be unauthenticated, so the message does not name the finding.
     return now.safetyCodes?.some(isNew) === true && "its safety report has a new finding";
   },
 };
@@ -163,7 +163,7 @@ function evaluateSpace(subject: Subject): ReturnType<Rule> {
     if (freeBytes < sizeBytes * share) return text;
     const read = (then: Vitals) => then.disks?.find((disk) => disk.folder === folder)?.freeBytes;
     if (freeBytes < sizeBytes * trendShare && predict(subject, read, trendDays) < 0) {
-      return `${text}, and is full within ${trendDays} days at this rate`;
+      return `${text}, and will be full within ${trendDays} days at this rate`;
     }
   }
   return false;
@@ -176,7 +176,7 @@ function evaluateCounters(subject: Subject): ReturnType<Rule> {
     return share > limit || (share > trendShare && predict(subject, read, trendDays) > 1);
   });
   if (busy === undefined) return false;
-  const used = `${percent(busy.share)} of the numbers for its sequential children`;
+  const used = `${percent(busy.share)} of its sequence numbers`;
   return `${subject.nameOf(busy.path)} has used ${used}`;
 }
 
@@ -209,7 +209,7 @@ function growth({ now, past }: Subject, name: keyof Counts, minutes: number): nu
   return count < before ? count : count - before;
 }
 
-/** Extends the line that fits a figure best by so many days; NaN without a trend. */
+/** Extrapolates a metric by `days` with linear regression; NaN without enough history. */
 function predict(
   { now, past }: Subject,
   read: (then: Vitals) => number | undefined,

@@ -17,7 +17,7 @@ export const LIMITS = {
   mismatchHours: 1,
   quotaShare: 0.9,
   childCounter: { earlyShare: 0.5, share: 0.8, graveShare: 0.95, trendShare: 0.25, trendDays: 14 },
-  /** The past from which a trend is taken. */
+  /** The window over which trends are computed. */
   trendHours: 6,
   outstanding: 100,
   /** So many sessions may expire, and this share of the open ones on top. */

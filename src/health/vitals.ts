@@ -1,4 +1,4 @@
-/** The figures by which a member is evaluated. An absent figure is unknown, and raises nothing. */
+/** The metrics that determine a member's health. An absent metric raises no alert. */
 
 export interface Vitals {
   /** By a monotonic clock. */

@@ -25,7 +25,7 @@ test("an endless answer is cut off", async () => {
     };
     sendMore();
   });
-  const tooLong = { code: "badAnswer", message: "too long an answer" };
+  const tooLong = { code: "badAnswer", message: "response too large" };
   expect(await askWord(address, "cons", patient)).toMatchObject(tooLong);
   expect(await askAdmin(address, "monitor", patient)).toMatchObject(tooLong);
 });

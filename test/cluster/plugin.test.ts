@@ -91,7 +91,7 @@ describe("On a healthy ensemble", () => {
       plugin("top --once"),
     ]);
     expect(status).toMatchObject({ code: 0, stderr: "" });
-    expect(status.stdout).toMatch(/^WELL {2}backups\/three serves: 3 of 3 voters/u);
+    expect(status.stdout).toMatch(/^WELL {2}backups\/three is serving: 3 of 3 voters/u);
     expect(status.stdout).toMatch(
       new RegExp(`^${await ensemble.leader()} +\\d +leader +serves`, "mu"),
     );

@@ -53,7 +53,9 @@ await describeWithPeers("The console's clients on ZooKeeper", [installApacheZooK
         )
         .toMatchObject({
           sessions: [{ ...row, perSecond: expect.any(Number) as unknown }],
-          gaps: [{ unknown: expect.stringContaining("ZooKeeper tells neither") as unknown }],
+          gaps: [
+            { unknown: expect.stringContaining("ZooKeeper does not report session") as unknown },
+          ],
           cannotEnd: expect.stringContaining("Stop the client") as unknown,
         });
       expect(await site.call("ephemerals", { session })).toEqual({

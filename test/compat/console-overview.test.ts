@@ -36,9 +36,13 @@ await describeWithPeers("The overview of ZooKeeper's servers", [installApacheZoo
     );
     expect(unknown.join("\n")).toContain("'mntr' is not in 4lw.commands.whitelist");
     expect(JSON.stringify(plots.missing)).toContain("because Apache ZooKeeper keeps no past");
-    expect(JSON.stringify(handOver)).toContain("Apache ZooKeeper cannot hand over");
+    expect(JSON.stringify(handOver)).toContain(
+      "Apache ZooKeeper does not support leadership transfer",
+    );
     const target = group.ids.find((id) => id !== leader)!;
-    await expect(site.call("handOver", { leader, target })).rejects.toThrow("cannot hand over");
+    await expect(site.call("handOver", { leader, target })).rejects.toThrow(
+      "does not support leadership transfer",
+    );
   });
 
   test("samples the load by itself", async () => {

@@ -39,23 +39,23 @@ test("the doctor names ZooKeeper's mistakes, and says what ZooKeeper does not te
   );
   expect(byWords.findings("monitoring")).toEqual([like(`^warning ${three}: .* ruok, mntr$`)]);
   expect(byWords.findings("connections")).toEqual([like(`^warning ${one}: .* 16 of 20`)]);
-  expect(byWords.gaps("connections")).toContain("the word 'conf' is not allowed");
-  expect(byWords.gaps("unsafe-settings")).toEqual([like(/only at its admin port/u)]);
+  expect(byWords.gaps("connections")).toContain("the four-letter word 'conf' is disabled");
+  expect(byWords.gaps("unsafe-settings")).toEqual([like(/only on its admin port/u)]);
   expect(byWords.status("names")).toBe("notChecked");
 
   const byAdmin = async () => runDoctor(...servers, "--admin-port", adminPorts.join());
   await expect
     .poll(async () => (await byAdmin()).findings("too-large"))
-    .toEqual([like(/data of \/big has 900 kB, 85 % of jute.maxbuffer/u)]);
+    .toEqual([like(/data of \/big is 900 kB, 85 % of jute.maxbuffer/u)]);
   const whole = await byAdmin();
-  expect(whole.gaps("disk-fills")).toContain("ZooKeeper in a quorum does not tell its file");
+  expect(whole.gaps("disk-fills")).toContain("replicated ZooKeeper does not report zoo.cfg");
   expect(whole.findings("unsafe-settings")).toEqual([
     like(`^error ${two}: forceSync=no`),
     `warning ${two}: snapCuont: unknown key is ignored; did you mean 'snapCount'?`,
   ]);
   expect([whole.gaps("connections"), whole.gaps("unsafe-settings")]).toEqual([[], []]);
   expect(whole.findings("clocks")).toEqual([]);
-  expect(whole.gaps("clocks")).not.toContainEqual(like(/session|not allowed/u));
+  expect(whole.gaps("clocks")).not.toContainEqual(like(/session|is disabled/u));
 
   const onePort = await runDoctor(...servers, "--admin-port", String(adminPorts[1]));
   expect(onePort.findings("unsafe-settings")).toEqual(whole.findings("unsafe-settings"));
@@ -71,6 +71,6 @@ test("the doctor names ZooKeeper's mistakes, and says what ZooKeeper does not te
   await group.kill([1, 2]);
   await expect.poll(async () => (await byAdmin()).exitCode, { timeout: 60_000 }).toBe(4);
   expect((await byAdmin()).findings("service")[0]).toMatch(
-    /no leader, and 1 of 3 servers answers/u,
+    /no leader, and 1 of 3 servers responded/u,
   );
 });

@@ -104,8 +104,8 @@ await describeWithPeers("Looking at ZooKeeper's servers", [installApacheZooKeepe
     await group.kill([leader]);
     await expect.poll(statusNow, { timeout: 120_000 }).toMatchObject({
       state: "down",
-      reason: "does not serve: it has no leader, and 1 of 3 servers answers",
-      unknown: expect.arrayContaining([expect.stringContaining("tells it only in its log")]),
+      reason: "is not serving: it has no leader, and 1 of 3 servers responded",
+      unknown: expect.arrayContaining([expect.stringContaining("reports it only in its log")]),
     });
   });
 });

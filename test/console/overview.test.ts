@@ -72,7 +72,7 @@ test("without an admin server, the console samples by itself while somebody look
     second = NOW + at;
     expect(await past.update(lookAt(writes), {})).toBe(false);
   }
-  expect(past.blocker).toBe("the admin server is off");
+  expect(past.blocker).toBe("the admin server is disabled");
   const steps = { from: NOW, step: 7, count: 3 };
   expect(past.samples.lineOf("requests", steps, second).values).toEqual([50, null, 10]);
   expect(past.samples.lineOf("writeMs", steps, second).values).toEqual([4, null, 4]);

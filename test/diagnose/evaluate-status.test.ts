@@ -47,7 +47,7 @@ test("prints the state, the table, the server's own words, and the steps", () =>
   const full = follows(2, "Cause: disk-full: The disk is \x1b[2Jfull");
   const status = evaluate(three, leads(1, [2, 3], "Ensemble id: 3f5477a6-00"), full, follows(3));
   expect(formatStatus(status, (_, text) => text)).toEqual([
-    "DEGRADED  Ensemble 3f5477a6 serves, but only 2 of 3 voters are in sync: one more failure stops it",
+    "DEGRADED  Ensemble 3f5477a6 is serving, but only 2 of 3 voters are in sync: one more failure stops it",
     "",
     "ID  ROLE      SERVER    STATE      ZXID         LAG  WRITE P99  FSYNC  CLIENTS",
     "1   leader    zk1:2181  serves     0x100000010  0    -          -      2",
@@ -55,8 +55,8 @@ test("prints the state, the table, the server's own words, and the steps", () =>
     "3   follower  zk3:2181  serves     0x100000010  0    -          -      2",
     "",
     String.raw`zk2:2181: The disk is \x1b[2Jfull`,
-    "Next: make space on the disk of server 2 (zk2:2181); it continues by itself",
-    "Then: if the cause stays unclear, run 'doctor'",
+    "Next: free up disk space on server 2 (zk2:2181); it resumes automatically",
+    "Then: if the cause is still unclear, run 'doctor'",
   ]);
 });
 
@@ -81,14 +81,14 @@ test("servers that answer reads are down if too few disks take writes", () => {
   const unlisted = evaluate([], leads(1, [2, 3]), follows(2, stalled), follows(3, stalled));
   expect(unlisted.state).toBe("down");
   const alone = answers(1, "standalone", ["Cause: disk-full: full"]);
-  expect(evaluate([], alone)).toMatchObject({ state: "down", reason: "takes no writes" });
+  expect(evaluate([], alone)).toMatchObject({ state: "down", reason: "is not writable" });
 });
 
 test("a frozen member is out, although the others have not noticed it", () => {
   const follower = evaluate(three, leads(1, [2, 3]), fails(2, "silent"), follows(3));
   expect(follower).toMatchObject({ state: "degraded", inSync: 2, mayFail: 0 });
   const leader = evaluate(three, fails(1, "silent"), follows(2), follows(3));
-  expect(leader.reason).toBe("takes no writes: its leader does not answer");
+  expect(leader.reason).toBe("is not writable: its leader is not responding");
 });
 
 test("without a quorum, the steps name the servers that are down, not those that wait", () => {
@@ -149,8 +149,8 @@ test("finds servers of another ensemble by their identity, and standalone ones",
 
 test("one follower whose ensemble is unknown is not reported as well", () => {
   const { state, next, unknown } = evaluate([], answers(1, "follower"));
-  expect([state, next[0]]).toEqual(["degraded", expect.stringContaining("name all: -s")]);
-  expect(unknown[0]).toContain("the list of members");
+  expect([state, next[0]]).toEqual(["degraded", expect.stringContaining("list all: -s")]);
+  expect(unknown[0]).toContain("the member list");
 });
 
 test("what cannot be seen from here is unknown, and not down", () => {
@@ -164,7 +164,7 @@ test("what cannot be seen from here is unknown, and not down", () => {
   for (const code of ["connectionRefused", "silent"] as const) {
     expect(evaluate([], ...all(code)).state).toBe("down");
     const { state, next } = evaluate([], fails(1, code));
-    expect([state, next[0]]).toEqual(["unknown", expect.stringContaining("name all: -s")]);
+    expect([state, next[0]]).toEqual(["unknown", expect.stringContaining("list all: -s")]);
   }
   expect(evaluate([], answers(1, null)).state).toBe("unknown");
 });
@@ -198,7 +198,7 @@ test("a standalone server with a stalled disk gets the step for the disk alone",
   };
   expect(evaluate([], probe)).toMatchObject({
     state: "down",
-    reason: "does not serve: its only server reports 'disk stalled'",
+    reason: "is not serving: its only server reports 'disk stalled'",
     unknown: [],
     next: [expect.stringContaining("check the disk"), expect.stringContaining("doctor")],
   });
@@ -217,7 +217,7 @@ test("files that a server lacks for its next start are named as its problem", ()
   const lacks = "Alert: EnsembleFilesDeleted fault: files are missing";
   const status = evaluate(three, leads(1, [2, 3]), follows(2, lacks), follows(3));
   expect(status).toMatchObject({ state: "degraded", problems: [null, "filesMissing", null] });
-  expect(status.next[0]).toMatch(/^look at server 2 .*runbook EnsembleFilesDeleted/u);
+  expect(status.next[0]).toMatch(/^check server 2 .*runbook EnsembleFilesDeleted/u);
 });
 
 test("memory that watches fill is not blamed on nodes", () => {
@@ -226,7 +226,7 @@ test("memory that watches fill is not blamed on nodes", () => {
     evaluate(three, leads(1, [2, 3], ...room, `Client memory: ${bytes}`), follows(2), follows(3))
       .next[0];
   expect(stepWith(900)).toMatch(/^stop the clients .*most by sessions and watches$/u);
-  expect(stepWith(100)).toMatch(/^delete nodes.*most is in \/zookeeper/u);
+  expect(stepWith(100)).toMatch(/^delete znodes.*most is in \/zookeeper/u);
 });
 
 const branchOf = (historyId: string, cause?: string, more: object = {}): string => {
@@ -244,14 +244,14 @@ test("two leaders of different histories are not down, whoever has told the memb
     leads(3, [], branchOf("b", "recovery", { isAlone: true })),
   );
   expect(status).toMatchObject({ state: "degraded", problems: [null, null, "otherBranch"] });
-  expect(status.reason).toContain("both take writes");
+  expect(status.reason).toContain("has a split brain");
 });
 
 test("without a leader, the history that has served is the first choice", () => {
   const restored = branchOf("b", "restore", { isSettled: false });
   const probes = [answers(1, null, [restored]), answers(2, null, [branchOf("a")])];
   const { next } = evaluate(lines(2), ...probes);
-  expect(next[0]).toMatch(/^to keep the data of server 2 .*give up what only the others have/u);
+  expect(next[0]).toMatch(/^to keep the data of server 2 .*discard what only the others have/u);
 });
 
 test("the advice to repeat an undo offers a recovery for voters without the files", () => {
@@ -328,14 +328,14 @@ describe("beside a leader that has left its voters", () => {
   test("the choice of a history comes before the lines of an empty member", () => {
     const other = answers(3, null, [branchOf("a"), ...told(three)]);
     const { next } = evaluate(alone, leader("alone"), empty(2, three), other);
-    expect(next[0]).toMatch(/^to keep what is served.* standaloneEnabled=false/u);
+    expect(next[0]).toMatch(/^to keep the live data.* standaloneEnabled=false/u);
   });
 
   test("observers that serve are to get their votes back", () => {
     const observers = [2, 3].map((id) => answers(id, "observer", []));
     expect(evaluate(alone, leader("recovery"), ...observers)).toMatchObject({
       state: "well",
-      next: [expect.stringContaining("their votes back")],
+      next: [expect.stringContaining("promote them again")],
     });
     expect(evaluate(alone, leader("restore"), ...observers).next).toEqual([]);
   });

@@ -111,7 +111,7 @@ const AMONG_MEMBERS: Record<string, readonly [readonly Probe[], RegExp]> = {
   EnsembleDiskFull: [[follows(1, "Cause: disk-full: x"), follows(2), leads([1, 2])], /space/u],
   EnsembleDataFillsMemory: [
     [follows(1), follows(2), leads([1, 2], "Data room: low 800 1000 1 4000")],
-    /delete nodes/u,
+    /delete znodes/u,
   ],
 };
 

@@ -107,7 +107,7 @@ describe("The admin server", () => {
 
   test("has a page for people, on which no link resets anything", async () => {
     const page = (await askAdmin(port, "/")).body.toString();
-    expect(page).toContain("It serves as standalone.");
+    expect(page).toContain("Serving as standalone.");
     expect(page).toContain('<a href="/commands/monitor">');
     expect(page).not.toMatch(/href="[^"]*(?:reset|snapshot")(?<!last_snapshot")/u);
     expect(page).toContain('<form method="post" action="/commands/stat_reset">');

@@ -71,9 +71,9 @@ test("a member that took a write alone stays out, until a person gives that writ
 
   const { state, next } = await whenReported(group, 3, "otherBranch");
   expect(state).toBe("degraded");
-  expect(next[0]).toMatch(/give up the writes of server 3 .* after 0x1.*'ensemble rejoin /u);
+  expect(next[0]).toMatch(/discard the writes of server 3 .* after 0x1.*'ensemble rejoin /u);
   expect(next[1]).toMatch(
-    /run alone from 0x1.*give up the writes of the leader.*'ensemble recover /u,
+    /run alone from 0x1.*discard the writes of the leader.*'ensemble recover /u,
   );
 
   const { zooCfgPath } = group.member(3);
@@ -224,7 +224,7 @@ test("restored data without its record stays out, and a majority with it serves"
   await group.startServer(1);
   await restartLeader(group, [2, 3]);
   const { next } = await whenReported(group, 1, "otherBranch");
-  expect(next.join("\n")).toContain("a restore to an unknown moment");
+  expect(next.join("\n")).toContain("a restore to an unknown point");
   expect(await nodesOn(group, 2)).toEqual(["after", "before"]);
   await group.stop(2);
   replaceFolder(path.join(restored, "version-2"), homeOf(group, 2));

@@ -51,7 +51,7 @@ test("a good file has no errors, and its folder stays as it is", async () => {
     expect([check, diagnosis.status(check)]).toEqual([check, "passed"]);
   }
   expect(diagnosis.gaps("disk-slow")).toEqual([]);
-  expect(diagnosis.gaps("clocks")).toEqual(["no running ensemble was asked"]);
+  expect(diagnosis.gaps("clocks")).toEqual(["no running ensemble was specified"]);
   expect(readdirSync(folder, { recursive: true })).toEqual(before);
 });
 
@@ -152,17 +152,17 @@ test("a running ensemble: healthy, then misused, then without a quorum", async (
   await expect.poll(async () => (await misused()).gaps("too-large")).toEqual([like(/ACLs hide/u)]);
   await expect
     .poll(async () => (await misused()).findings("too-large"))
-    .toEqual([/90 children of \/many/u, /data of \/big has 900 kB/u].map(like));
+    .toEqual([/90 children of \/many/u, /data of \/big is 900 kB/u].map(like));
   expect((await misused()).findings("connections")).toEqual([like(/127.0.0.1 has 16 of 20/u)]);
   const brief = await runDoctor(...servers, "--only", "too-large", "--max-nodes", "3");
-  expect(brief.gaps("too-large")).toContain("the walk of the tree has ended after 3 nodes");
+  expect(brief.gaps("too-large")).toContain("the tree scan stopped after 3 znodes");
   await Promise.all(clients.map((one) => one.close()));
 
   await ensemble.kill([1, 2]);
   const quorumless = async () => runDoctor(...servers, "--skip", "disk-slow");
   await expect.poll(async () => (await quorumless()).exitCode, { timeout: 60_000 }).toBe(4);
   const down = await quorumless();
-  expect(down.findings("service")[0]).toMatch(/has no leader, and 1 of 3 servers answers/u);
+  expect(down.findings("service")[0]).toMatch(/has no leader, and 1 of 3 servers responded/u);
   expect(down.status("unsafe-settings")).toBe("notChecked");
 });
 
@@ -192,10 +192,10 @@ test("systems are recognised by their nodes, and their traps are named", async (
   const diagnosis = await diagnose();
   expect(diagnosis.findings("systems").sort()).toEqual(
     [
-      /HBase \(\/hbase\) asks for sessions of 90 s by default, but gets at most 40 s/u,
-      /HBase \(\/hbase\) gets no answer to stat,/u,
-      /Patroni \(\/service\/pg\) asks for sessions of 60 s, but gets at most 40 s/u,
-      /Solr \(\/search\/solr\) gets no answer to mntr,/u,
+      /HBase \(\/hbase\) requests a session timeout of 90 s by default, but gets 40 s/u,
+      /HBase \(\/hbase\) cannot run stat,/u,
+      /Patroni \(\/service\/pg\) requests a session timeout of 60 s, but gets 40 s/u,
+      /Solr \(\/search\/solr\) cannot run mntr,/u,
     ].map(like),
   );
   expect(diagnosis.gaps("systems")).toEqual([like(/ACLs hide/u)]);
@@ -220,7 +220,7 @@ test("servers that differ from each other are named", async () => {
   await whenServing(ensemble, [1, 2]);
   const [one, two, three] = ensemble.ids.map((id) => ensemble.connectString([id]));
   const before = await runDoctor("-s", ensemble.connectString(), "--skip", "disk-slow");
-  expect(before.findings("service")).toEqual([like(`^error ${three}: Does not answer`)]);
+  expect(before.findings("service")).toEqual([like(`^error ${three}: Not responding`)]);
   expect(before.findings("too-large")).toEqual([like(`^error ${one}: .* but 2000000 on others`)]);
   expect(before.findings("unsafe-settings")).toContainEqual(like(`^error ${two}: forceSync=no`));
   expect(before.findings("clocks")).toEqual([like(/The clock is (60 min|1 h) /u)]);
@@ -230,5 +230,7 @@ test("servers that differ from each other are named", async () => {
   await expect
     .poll(async () => (await after()).findings("ids"), { timeout: 60_000 })
     .toEqual([like(/These servers have the same id, 1/u)]);
-  expect((await after()).findings("lists")).toEqual([like(`^error ${three}: Its list differs`)]);
+  expect((await after()).findings("lists")).toEqual([
+    like(`^error ${three}: Its member list differs`),
+  ]);
 });

@@ -40,7 +40,7 @@ test("a host at its limit of connections cannot tell, and later hears of the ref
   expect(await status.exit).toBe(1);
   expect(status.output).toMatch(/^UNKNOWN [^]*^Next: .*maxClientCnxns/mu);
   const doctor = await runDoctor("-s", servers, "--only", "voters");
-  expect(doctor.findings("service")[0]).toContain("cannot be judged from here");
+  expect(doctor.findings("service")[0]).toContain("cannot be checked from here");
   for (const client of clients) await client.close();
   await expect
     .poll(async () => (await statusOf(servers)).next.join(), PATIENCE)
@@ -58,7 +58,7 @@ test("doctor and inspect lead from a damaged log to its fix", async () => {
   const findings = async () => (await runDoctor(zooCfgPath, "--only", "ids")).findings("service");
   expect(await findings()).toEqual([]);
   spoilLog(ensemble.member(1), "valuable", "wrong");
-  expect(await findings()).toEqual([expect.stringContaining("The stored data is damaged")]);
+  expect(await findings()).toEqual([expect.stringContaining("The stored data is corrupt")]);
   const verify = new CommandRun(".", "inspect", "verify", dataFolder);
   expect([await verify.exit, verify.output]).toEqual([
     2,
@@ -80,6 +80,6 @@ test("on one host, a copied myid is named, and servers that are down count once"
   await ensemble.kill([2, 3]);
   await expect
     .poll(() => statusOf(servers), PATIENCE)
-    .toMatchObject({ reason: "does not serve: it has no leader, and 1 of 3 servers answers" });
+    .toMatchObject({ reason: "is not serving: it has no leader, and 1 of 3 servers responded" });
   expect((await statusOf(ensemble.connectString(2))).state).toBe("unknown");
 });

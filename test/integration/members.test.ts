@@ -164,7 +164,7 @@ describe("The leadership", () => {
       await pods.kill(down);
       const failed = (change: { from: number; to: number }) =>
         expect(access.transferLeadership(target, change, never)).rejects;
-      await failed({ from, to }).toThrow("This server does not lead");
+      await failed({ from, to }).toThrow("This server is not the leader");
       await failed({ from: to, to: down }).toThrow(`Server ${down} is down`);
       await failed({ from: down, to }).toMatchObject(refused);
       await failed({ from: 9, to }).toThrow("Member 9 has no address");

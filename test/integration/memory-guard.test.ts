@@ -121,14 +121,14 @@ test("a standalone server warns early, names the subtree, and can do without the
   for (let count = 0; count < 9; count++) await client.create(`/app/jobs/${count}`, data);
   await expect.poll(() => ask("srvr more")).toMatch(/^Subtree: \d+ 10 \/app\/jobs$/mu);
   expect((await run("status")).stdout).toMatch(
-    /^WELL[^]*(Next|Then): delete nodes.* in \/app\/jobs \(/u,
+    /^WELL[^]*(Next|Then): delete znodes.* in \/app\/jobs \(/u,
   );
   expect(await ask("mntr")).toContain(`zk_ensemble_data_memory_max_bytes\t${2 ** 20}\n`);
 
   await fillMemory([client], "/app/jobs", { data, window: 1 });
-  expect((await run("status")).stdout).toMatch(/^DEGRADED .* refuses writes that add data/u);
+  expect((await run("status")).stdout).toMatch(/^DEGRADED .* rejects writes that add data/u);
   expect((await run("doctor", "--only", "memory")).stdout).toContain(
-    "Writes that add data are refused",
+    "Writes that add data are rejected",
   );
   const answer = await fetch(`http://127.0.0.1:${port}/commands/member_state`);
   const state = readAnswer("member_state", await answer.json());

@@ -99,7 +99,9 @@ test("rebalance gives a restarted server its share, once all is well", { timeout
   const sessions = clients.map(({ sessionId }) => sessionId);
   expect((await run("rebalance")).error).toMatchObject({
     exitCode: 5,
-    message: expect.stringContaining("No client was moved, because the ensemble serves, but only"),
+    message: expect.stringContaining(
+      "No client was moved, because the ensemble is serving, but only",
+    ),
   });
   await group.start("ensemble", 3);
   await group.whenLed();
@@ -108,7 +110,7 @@ test("rebalance gives a restarted server its share, once all is well", { timeout
     // These warnings are right whenever the machine is busy.
     return { state, next: next.filter((step) => !/Ensemble(Disk|Writes)Slow/u.test(step)) };
   };
-  const advice = / run 'ensemble rebalance -s 127\S+': next to no client uses server 3 /u;
+  const advice = / run 'ensemble rebalance -s 127\S+': almost no clients use server 3 /u;
   expect(await status()).toMatchObject({ state: "well", next: [expect.stringMatching(advice)] });
   const first = await rebalance();
   expect(first).toMatchObject({ even: true, reason: null, exitCode: 0 });
@@ -125,7 +127,7 @@ test("rebalance gives up on clients that know only one server", { timeout }, asy
   await connectMany(15, group.connectString([2]));
   const result = await rebalance();
   expect(result).toMatchObject({ even: false, exitCode: 1 });
-  expect(result.reason).toContain("check that they know all servers");
+  expect(result.reason).toContain("check their connection strings");
   expect(result.servers[1]).toMatchObject({ before: 15, after: 15, closed: 20 });
 });
 

@@ -148,7 +148,7 @@ async function administer(tools: Tools): Promise<void> {
   const login = new RootLogin(() => ({ auth: [] }));
   expect(await askCommand(admin, "reload", { ...CHANGE, login })).toMatchObject({ ok: true });
   expect(await askCommand({ ...admin, tls: { ca: site.tls.ca } }, "ruok", CHANGE)).toMatchObject({
-    message: expect.stringContaining("uses the stores of ssl.quorum"),
+    message: expect.stringContaining("uses the ssl.quorum stores"),
   });
   const snapshot = { login, parameters: { streaming: "false" }, timeoutMs: 60_000 };
   expect(await askCommand(admin, "snapshot", snapshot)).toMatchObject({ ok: true });

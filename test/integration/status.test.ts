@@ -206,7 +206,7 @@ test("transfer-leader moves the leadership, with a login where the root needs on
   const [leader, [target]] = [await ensemble.whenLed(), await ensemble.followers()];
   expect((await administer("transfer-leader")).error).toMatchObject({
     exitCode: 6,
-    message: expect.stringContaining("The command needs every permission on the root node"),
+    message: expect.stringContaining("The command needs all permissions on the root znode"),
   });
   const file = join(temporaryFolder(), "ada.auth");
   await appendFile(file, "digest:ada:blue\n");
@@ -244,7 +244,7 @@ test("status tells a frozen server from a stopped one", async () => {
     .poll(() => statusNow({ timeoutMs: 500 }), { timeout: 60_000 })
     .toMatchObject({
       state: "degraded",
-      next: expect.arrayContaining([expect.stringContaining(`the process of server ${follower}`)]),
+      next: expect.arrayContaining([expect.stringContaining(`check whether server ${follower}`)]),
     });
 });
 
@@ -261,16 +261,16 @@ test("status follows an outage, and the last server tells why it does not serve"
   expect(await degraded.exit).toBe(1);
 
   await ensemble.kill(leader);
-  await watch.match(/^DOWN .*it has no leader, and 1 of 3 servers answers/mu);
+  await watch.match(/^DOWN .*it has no leader, and 1 of 3 servers responded/mu);
   const down = run("status", last);
   expect(await down.exit).toBe(4);
-  expect(down.output).toContain("The server has no leader and looks for one");
+  expect(down.output).toContain("The server is looking for a leader");
   const [start] = /^Next: start .*/mu.exec(down.output) ?? [];
   expect(start).toContain(`server ${leader} (${ensemble.connectString([leader])})`);
   expect(await run("top", last, "--once").exit).toBe(4);
   const lost = new ZkError("connectionLoss", "No session");
   const explain = async () => String(await explainNoServer(lost, ensemble.connectString([last])));
-  await expect.poll(explain, { timeout: 60_000 }).toContain("runs but has no quorum");
+  await expect.poll(explain, { timeout: 60_000 }).toContain("is running but has no quorum");
 });
 
 test("sessions does not call a search complete if it cannot see ephemeral nodes", async () => {
@@ -279,6 +279,6 @@ test("sessions does not call a search complete if it cannot see ephemeral nodes"
   const line = ["sessions", "/held", "--json", "-s", alone.connectString(), "-t", "20000"];
   const { lines, exitCode } = await runCommands([registerAdminCommands], line);
   expect(JSON.parse(lines.join())).toMatchObject({ sessions: [], isComplete: false });
-  expect(lines.join()).toContain("Ephemeral nodes are unknown");
+  expect(lines.join()).toContain("Ephemeral znodes are unknown");
   expect(exitCode).toBe(1);
 });

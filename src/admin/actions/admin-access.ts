@@ -1,17 +1,17 @@
-/** Runs admin commands that need the rights of the root node, with the program's credentials. */
+/** Runs admin commands that require all permissions on `/`, with the program's credentials. */
 import { formatAddress } from "../../base/index.ts";
 import { askAdmin, CHANGE } from "../index.ts";
 import type { AdminAddress, Failure, AdminName, AdminAnswer, AdminOptions } from "../index.ts";
 import { ActionError, auditName, type ActionScope, type AdminContext } from "./admin-context.ts";
 
 export const APACHE_CANNOT_HAND_OVER =
-  "Apache ZooKeeper cannot hand over the leadership. To move it, restart the leader: " +
-  "clients must then connect again";
+  "Apache ZooKeeper does not support leadership transfer. Restart the leader instead; clients " +
+  "must then reconnect";
 
 /** The server does not have the admin command. */
 export class UnsupportedCommandError extends ActionError {}
 
-const ROOT_FIX = "Give it such a login with --tls-cert, --auth-file or another access option";
+const ROOT_FIX = "Authenticate with --tls-cert, --auth-file or another access option";
 
 const codesByStatus: Readonly<Record<number, ActionError["code"]>> = {
   400: "badInput",
@@ -34,7 +34,7 @@ export async function postAdmin<Name extends AdminName>(
   const answer = await askAdmin(admin, command, { ...CHANGE, parameters, body, login });
   if (answer.ok) return answer.value;
   if (answer.code === "notAllowed") {
-    throw new ActionError("notAllowed", `${needsRoot(ensemble)}. It has tried ${answer.message}`);
+    throw new ActionError("notAllowed", `${needsRoot(ensemble)}. Tried ${answer.message}`);
   }
   throw explainFailure(answer, admin);
 }
@@ -42,14 +42,14 @@ export async function postAdmin<Name extends AdminName>(
 /** Returns the reason for a refusal of the admin server, with the fix. */
 export function needsRoot({ options }: AdminContext): string {
   const { program = "console", rootFix = ROOT_FIX } = options;
-  return `The ${program} needs every permission on the root node for this. ${rootFix}`;
+  return `The ${program} needs all permissions on the root znode for this. ${rootFix}`;
 }
 
 function explainFailure(failure: Failure, admin: AdminAddress): ActionError {
   const { code, message, status, reason } = failure;
   const server = `The admin server at ${formatAddress(admin)}`;
-  if (code === "notServing") return new ActionError("notServing", "This server does not serve");
-  // A hand-over has failed. Unless no server leads, all is as it was.
+  if (code === "notServing") return new ActionError("notServing", "This server is not serving");
+  // A leadership transfer failed. Nothing changed, unless there is now no leader.
   if (status === 503 && reason !== undefined) {
     return new ActionError(reason === "no-leader" ? "notServing" : "conflict", message);
   }
@@ -63,6 +63,6 @@ function explainFailure(failure: Failure, admin: AdminAddress): ActionError {
     code === "connectionRefused"
       ? ". By default it listens on loopback: run this on its machine"
       : "";
-  const doubt = mayHaveArrived ? ". The change may have been made: look first" : where;
-  return new ActionError("notServing", `${server} does not answer: ${message}${doubt}`);
+  const doubt = mayHaveArrived ? ". The change may have been applied: check first" : where;
+  return new ActionError("notServing", `${server} is not responding: ${message}${doubt}`);
 }

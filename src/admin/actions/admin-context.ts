@@ -1,4 +1,4 @@
-/** One ensemble as a command or the console reaches it at the admin ports. */
+/** The context in which a command or the console uses an ensemble's admin ports. */
 import { CodedError, type Clock } from "../../base/index.ts";
 import { RootLogin, type AdminLogins, type AskedEnsemble } from "../index.ts";
 

@@ -1,6 +1,6 @@
 /**
- * Shares recent answers of servers between users. An answer that took long is kept longer, so a
- * server with very many sessions is asked less often.
+ * Caches server responses across users. Slow responses are cached longer, so that a server with
+ * many sessions is queried less often.
  */
 import type { Clock } from "../../base/index.ts";
 import type { AdminContext } from "./admin-context.ts";

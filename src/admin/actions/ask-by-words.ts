@@ -47,7 +47,7 @@ export async function askByWords(
     connectedIds,
     knowsNodes: ephemerals.ok,
     canEnd: false,
-    lacks: ephemerals.ok ? [] : [`Ephemeral nodes are unknown: ${ephemerals.message}.`],
+    lacks: ephemerals.ok ? [] : [`Ephemeral znodes are unknown: ${ephemerals.message}.`],
   };
   return { ok: true, value: share };
 }

@@ -7,7 +7,7 @@ import { AnswerCache } from "./answer-cache.ts";
 import { askEnsemble, type Server } from "./reach-servers.ts";
 import { bareSession, type Share } from "./share.ts";
 
-/** Each refusal is a line in the server's audit log, so the next attempt comes late. */
+/** Long backoff, because each failed authentication is written to the audit log. */
 const ANONYMOUS_MS = 600_000;
 
 class Anonymous {

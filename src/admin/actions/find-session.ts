@@ -14,7 +14,7 @@ export async function findSession(
   session: string,
 ): Promise<AdminAnswer<"sessions?session"> & { readonly admin: AdminAddress }> {
   const serving = (await reachServers(ensemble)).servers.filter(({ isServing }) => isServing);
-  if (serving.length === 0) throw new ActionError("notServing", "No server that answers serves");
+  if (serving.length === 0) throw new ActionError("notServing", "No reachable server is serving");
   const reasons: string[] = [];
   for (const server of serving) {
     const { admin, name } = server;
@@ -24,6 +24,6 @@ export async function findSession(
   }
   const why = reasons.join("");
   if (reasons.length === serving.length) throw new ActionError("failed", CANNOT_END + why);
-  const message = `No server knows the session ${session}. It may have ended${why}`;
+  const message = `Session ${session} not found on any server. It may have expired or closed${why}`;
   throw new ActionError("notFound", message);
 }

@@ -28,7 +28,7 @@ export async function listClients(
   const serving = reached.servers.filter(({ isServing }) => isServing);
   const lacks: UnavailableServer[] = [...reached.lacks];
   for (const { name, isServing } of reached.servers) {
-    if (!isServing) lacks.push([name, "No clients are served at the moment."]);
+    if (!isServing) lacks.push([name, "Not currently serving clients."]);
   }
   const asked = serving.map(
     async (one) => [one.name, await askShare(ensemble, one, query)] as const,
@@ -75,11 +75,11 @@ async function askShare(
   }
   const lack = server.isEnsemble
     ? `Identities and watches are unknown: ${own.message}.`
-    : "ZooKeeper tells neither the identities of a session nor the number of its watches.";
+    : "ZooKeeper does not report session identities or watch counts.";
   return { ok: true, value: { ...words.value, lacks: [lack, ...words.value.lacks] } };
 }
 
-/** The search costs a list of ids from each server, which the counts usually make needless. */
+/** Uses the counts to avoid fetching every server's session ids where possible. */
 function mayHaveUnconnected(shares: readonly Share[]): boolean {
   const connected = sumOf(shares, "connected") - sumOf(shares, "localCount");
   return shares.every(({ otherCount, ...own }) => {

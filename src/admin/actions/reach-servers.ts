@@ -1,4 +1,4 @@
-/** Finds out which servers answer, and asks them for what only Ensemble's admin server tells. */
+/** Finds the reachable servers, and runs Ensemble-only admin commands on them. */
 import type { ServerAddress } from "../../client/index.ts";
 import { adminOf, askOwnAdmin, askServer, failure, memberOptions } from "../index.ts";
 import type {
@@ -27,7 +27,7 @@ export interface Server {
   readonly isServing: boolean;
 }
 
-/** The reason why one server tells less than it could. */
+/** Why a server's data is missing or incomplete. */
 export type UnavailableServer = readonly [server: string, reason: string];
 
 export interface Reached {
@@ -52,7 +52,7 @@ export async function reachServers(ensemble: AdminContext): Promise<Reached> {
   });
   for (const [name, answer] of await Promise.all(asked)) {
     if (answer.ok) servers.push(answer.value);
-    else lacks.push([name, `No answer (${answer.message}).`]);
+    else lacks.push([name, `No response (${answer.message}).`]);
     hasDoubts ||= !answer.ok && answer.code !== "connectionRefused";
   }
   return { servers, lacks, hasDoubts };

@@ -10,7 +10,7 @@ import { ActionError, type ActionScope } from "./admin-context.ts";
 import type { Server } from "./reach-servers.ts";
 
 const ROUNDS_MAX = 30;
-/** If none of this many clients for each server comes to the emptiest, that is not by chance. */
+/** Give up after shedding this many clients per server without the emptiest gaining one. */
 const FUTILE_MAX = 6;
 const RETURN_MS_MAX = 10_000;
 const LOOK_EVERY_MS = 200;
@@ -41,7 +41,7 @@ export async function rebalance(scope: ActionScope, all: Balance[]): Promise<str
   let futile = 0;
   for (let round = 0; planShedding(all).length > 0; round++) {
     if (futile >= FUTILE_MAX * all.length || round === ROUNDS_MAX) {
-      return "the clients return to the busy servers; check that they know all servers";
+      return "clients keep returning to the busy servers; check their connection strings";
     }
     const total = totalClients(all);
     const emptiest = all.reduce((least, one) => (one.clients < least.clients ? one : least));
@@ -56,7 +56,7 @@ export async function rebalance(scope: ActionScope, all: Balance[]): Promise<str
       const cannot = planShedding(all).some(({ server }) => server.problem !== null);
       return cannot ? "a busy server cannot shed clients" : "no session of a busy server can move";
     }
-    if (total - totalClients(all) > closed / 2) return "most clients have not connected again";
+    if (total - totalClients(all) > closed / 2) return "most clients have not reconnected";
     futile = emptiest.clients > fewest ? 0 : futile + closed;
   }
   return null;
@@ -66,7 +66,7 @@ async function shed(scope: ActionScope, one: Balance, percentage: number, all: r
   const { admin, isEnsemble } = one.server;
   if (admin === null) {
     one.problem = isEnsemble
-      ? "its admin server is off (admin.enableServer)"
+      ? "its admin server is disabled (admin.enableServer)"
       : "it is a ZooKeeper server";
     return 0;
   }
@@ -83,7 +83,7 @@ async function shed(scope: ActionScope, one: Balance, percentage: number, all: r
   }
 }
 
-/** Counts until `total` clients are back, or their time is up. Returns why no round may follow. */
+/** Polls until `total` clients have reconnected, or times out. Returns any reason to stop. */
 async function recount({ ensemble }: ActionScope, all: Balance[], total: number) {
   const { clock } = ensemble.options;
   const endMs = clock.monotonicMs() + RETURN_MS_MAX;
@@ -93,7 +93,7 @@ async function recount({ ensemble }: ActionScope, all: Balance[], total: number)
       const { address, options, report, name } = one.server;
       const answer = await askServer(address, options);
       if (!answer.ok || answer.value.mode !== report.mode) {
-        return `server ${name} has left its role; 'status' shows the next step`;
+        return `server ${name} changed its role; 'status' shows the next step`;
       }
       one.clients = (answer.value.connections ?? 1) - 1;
     }

@@ -14,10 +14,10 @@ export interface Share {
   readonly listOthers: (filter: string) => Promise<readonly ListedSession[] | null>;
   /** The connected sessions, if the server has reported them all. */
   readonly connectedIds?: ReadonlySet<string>;
-  /** Whether a filter was also held against the paths of ephemeral nodes. */
+  /** Whether the filter was also matched against ephemeral znode paths. */
   readonly knowsNodes: boolean;
   readonly canEnd: boolean;
-  /** Sentences about what the server does not tell. */
+  /** Messages that explain missing data. */
   readonly lacks: readonly string[];
 }
 

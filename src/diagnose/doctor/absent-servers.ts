@@ -1,12 +1,12 @@
-/** The facts of servers that tell nothing: they do not answer, or their address is not known. */
+/** Placeholder facts for servers that are unreachable or have no known address. */
 import { optional } from "./check.ts";
 import { UnavailableFact, type Facts, type ServerFacts, type ServerState } from "./facts.ts";
 
 export const UNADDRESSED = new UnavailableFact(
   "its client port is not known",
-  "name all servers with --server",
+  "list all servers with --server",
 );
-const SILENT = new UnavailableFact("the server does not answer", "bring it back first");
+const SILENT = new UnavailableFact("the server is not responding", "bring it back first");
 
 type Identity = Pick<ServerFacts, "name" | "id" | "placement"> & { readonly isForeign?: boolean };
 

@@ -37,8 +37,8 @@ export interface NotChecked {
 type Named = Pick<Subject, "name"> | readonly Pick<Subject, "name">[];
 
 export const NEEDS_ENSEMBLE = new UnavailableFact(
-  "no running ensemble was asked",
-  "name running servers with --server, and give --tls if they need it",
+  "no running ensemble was specified",
+  "list running servers with --server, and add --tls if they require it",
 );
 
 export function error(about: Named, problem: string, fix: string): Finding {
@@ -49,7 +49,7 @@ export function warning(about: Named, problem: string, fix: string): Finding {
   return { kind: "warning", servers: namesOf(about), problem, cure: fix };
 }
 
-/** Marks findings as the matter of an alert, so that the alert is not reported a second time. */
+/** Tags findings with their alert, so that it is not reported twice. */
 export function asAlert(alert: AlertName, outcomes: readonly Outcome[]): Outcome[] {
   return outcomes.map((one) => (one.kind === "notChecked" ? one : { ...one, alert }));
 }

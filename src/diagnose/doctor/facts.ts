@@ -43,7 +43,7 @@ export interface Subject {
   /** Null for a standalone server. */
   readonly members: Known<QuorumConfig | null>;
   readonly settings: Known<Settings>;
-  /** The part of the settings that a ZooKeeper server in a quorum tells: its system properties. */
+  /** The only settings that a replicated ZooKeeper server reports: its system properties. */
   readonly properties?: Settings | undefined;
   readonly host: Known<HostReport>;
   readonly syncs: Known<Syncs>;
@@ -72,7 +72,7 @@ export interface ServerFacts extends Subject {
   readonly isForeign: boolean;
   /** The addresses at which the client port was reached. */
   readonly reachedAt: readonly string[];
-  /** The paths of the data folders, which ZooKeeper reports too. */
+  /** The paths of the data directories, which ZooKeeper reports too. */
   readonly folders: Known<readonly { readonly key: string; readonly path: string }[]>;
   readonly connections: Known<Connections>;
   /** `maxSessionTimeout`. */
@@ -80,7 +80,7 @@ export interface ServerFacts extends Subject {
   readonly openFiles: Known<{ readonly open: number; readonly max: number }>;
   readonly heapLimitBytes: Known<number>;
   readonly residentBytes: number | null;
-  /** Only an Ensemble server that leads tells it. */
+  /** Only an Ensemble server that leads reports it. */
   readonly dataRoom?: DataRoom | null;
   /** The longest recent pause of the process. */
   readonly pauseMs: Known<number>;
@@ -123,7 +123,7 @@ export interface Settings {
   readonly warnings: readonly ConfigWarning[];
 }
 
-/** Syncs of the log: those of a test, or those of a server since its start. */
+/** Fsync latency, from a disk test or since server startup. */
 export interface Syncs {
   readonly count: number;
   readonly meanMs: number;

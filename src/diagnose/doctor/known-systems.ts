@@ -1,6 +1,6 @@
 /**
- * The systems of docs/develop/systems: the nodes that give each away, and what it needs of the
- * servers.
+ * The systems in docs/develop/systems: the znodes that identify each, and the server settings that
+ * it requires.
  */
 
 export interface KnownSystem {
@@ -15,7 +15,7 @@ export interface KnownSystem {
   readonly presence?: string;
   /** The session timeout that it asks for by default, and its key for that if it has one. */
   readonly session: { readonly timeoutMs: number; readonly key?: string };
-  /** What the end of a session costs. Completes "After a silence that long, …". */
+  /** The effect of session expiry. Completes "When a session expires, …". */
   readonly onExpiry: string;
   readonly words?: { readonly names: readonly string[]; readonly neededBy: string };
   /** The `jute.maxbuffer` with which it starts its own ZooKeeper servers. */
@@ -29,8 +29,8 @@ export const KNOWN_SYSTEMS: readonly KnownSystem[] = [
     children: ["live_nodes", "collections"],
     presence: "live_nodes",
     session: { timeoutMs: 30_000, key: "zkClientTimeout" },
-    onExpiry: "a node's replicas count as down",
-    words: { names: ["ruok", "mntr", "conf"], neededBy: "its page ZK Status" },
+    onExpiry: "a node's replicas are marked down",
+    words: { names: ["ruok", "mntr", "conf"], neededBy: "its ZK Status page" },
   },
   {
     name: "HBase",
@@ -46,7 +46,7 @@ export const KNOWN_SYSTEMS: readonly KnownSystem[] = [
     page: "hadoop",
     paths: ["/hadoop-ha"],
     session: { timeoutMs: 10_000, key: "ha.zookeeper.session-timeout.ms" },
-    onExpiry: "the name nodes fail over",
+    onExpiry: "the NameNodes fail over",
   },
   {
     name: "YARN",
@@ -61,7 +61,7 @@ export const KNOWN_SYSTEMS: readonly KnownSystem[] = [
     children: ["brokers", "controller_epoch"],
     presence: "brokers/ids",
     session: { timeoutMs: 18_000, key: "zookeeper.session.timeout.ms" },
-    onExpiry: "a broker loses the lead of its partitions",
+    onExpiry: "a broker loses leadership of its partitions",
   },
   {
     name: "Pulsar",
@@ -78,7 +78,7 @@ export const KNOWN_SYSTEMS: readonly KnownSystem[] = [
     children: ["available", "LAYOUT"],
     presence: "available",
     session: { timeoutMs: 10_000, key: "zkTimeout" },
-    onExpiry: "a bookie counts as lost",
+    onExpiry: "a bookie is considered lost",
   },
   {
     name: "Flink",
@@ -93,7 +93,7 @@ export const KNOWN_SYSTEMS: readonly KnownSystem[] = [
     children: ["leader_election", "master_status"],
     presence: "leader_election",
     session: { timeoutMs: 60_000 },
-    onExpiry: "the leading master ends",
+    onExpiry: "the active master exits",
   },
   {
     name: "ClickHouse",

@@ -41,6 +41,6 @@ export interface Load {
   /** The heaviest first. */
   readonly paths: readonly PathLoad[];
   readonly clients: readonly ClientLoad[];
-  /** What the servers do not tell, and why. */
+  /** What the servers do not report, and why. */
   readonly unknown: readonly string[];
 }

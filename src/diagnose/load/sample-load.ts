@@ -72,7 +72,7 @@ async function readCounters(
   const answer = await askServer(address, options);
   if (!answer.ok) return answer;
   const report = answer.value;
-  if (report.mode === null) return failure("notServing", "it does not serve");
+  if (report.mode === null) return failure("notServing", "it is not serving");
   const traffic = await readTraffic(member, report, options, clock);
   if (traffic.ok) return traffic;
   const admin = adminOf(member, report, options);
@@ -90,7 +90,7 @@ async function readTraffic(
   options: AskOptions,
   clock: Clock,
 ): Promise<Answer<Counters>> {
-  if (!known.hasDetails) return failure("badAnswer", "ZooKeeper counts only their first names");
+  if (!known.hasDetails) return failure("badAnswer", "ZooKeeper counts only top-level znodes");
   const answer = await askOwnAdmin(member, known, "traffic", options);
   if (!answer.ok) return answer;
   const monitor = textsOf(answer.value);

@@ -43,7 +43,7 @@ function readProcess(pid: number, dataDir: string): ZooKeeperProcess | null {
   return { pid, properties: propertiesOfProcess(java) };
 }
 
-/** A process may end at any moment, and its files may be closed to this user. */
+/** A process may exit at any time, and this user may not be allowed to read its files. */
 function unlessHidden<Value>(read: () => Value): Value | null {
   try {
     return read();

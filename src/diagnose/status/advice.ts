@@ -22,7 +22,7 @@ import type { MemberStatus, Status } from "./status-result.ts";
 /** These follow from a lack of quorum, which has its cause in the other members. */
 const effects: ReadonlySet<Problem> = new Set(["lookingForLeader", "readOnly", "incompleteDisk"]);
 
-const NAME_ALL = "to see the other servers, name all: -s host1:2181,host2:2181,host3:2181";
+const NAME_ALL = "to check the other servers, list all: -s host1:2181,host2:2181,host3:2181";
 
 type Known = Pick<Status, "state" | "members" | "alerts" | "dataRoom">;
 
@@ -35,7 +35,7 @@ export function adviseOn(known: Known, observation: Observation, doctor: string)
   const odd = members.flatMap((member, index) =>
     needsChoice(member.problem) ? [[observation.probes[index]!, nameOf(member)] as const] : [],
   );
-  // Nobody should give up data while a server is missing that could complete a quorum.
+  // Discarding data comes after bringing back servers that could complete a quorum.
   const steps = [
     ...adviseOnMembers(known, areOthersUnknown),
     ...adviseOnLostDisks(members, observation),
@@ -48,17 +48,17 @@ export function adviseOn(known: Known, observation: Observation, doctor: string)
     return state === "unknown" && !isTurnedAway(members)
       ? [NAME_ALL, ...steps]
       : [...steps, NAME_ALL];
-  if (isCause) return [...steps, `if the cause stays unclear, run '${doctor}'`];
+  if (isCause) return [...steps, `if the cause is still unclear, run '${doctor}'`];
   if (state !== "well" && steps.length === 0) return [NAME_ALL];
   const unseen = members.filter(({ role }) => role === null).map(nameOf);
   if (unseen.length === 0) return steps;
   return [
     ...steps,
-    `to check ${unseen.join(", ")} too, name all servers with -s, by addresses that work here`,
+    `to check ${unseen.join(", ")} too, list all servers with -s, using reachable addresses`,
   ];
 }
 
-/** Returns the steps for the alerts and for the room in memory, the faults first. */
+/** Returns the steps for alerts and data capacity, faults first. */
 export function adviseOnAlerts({ members, alerts, dataRoom }: Known): string[] {
   const groups = Map.groupBy(
     alerts,
@@ -78,8 +78,8 @@ function adviseOnLoneVoter({ probes }: Observation): string[] {
   const hadOthers = origin?.cause === "recovery" || origin?.cause === "alone";
   if (isAlone !== true || !hadOthers || probes.length === 1) return [];
   return [
-    "if the observers were voters, give them their votes back: " +
-      "see step 5 of 'ensemble docs operate/recovery#a-majority-of-the-disks-is-lost'",
+    "if the observers were voters, promote them again: see step 5 of 'ensemble docs " +
+      "operate/recovery#a-majority-of-the-disks-is-lost'",
   ];
 }
 
@@ -99,7 +99,7 @@ function adviseOnBalance(
   // Without the servers, the command would go to those of the default address.
   const command = `ensemble rebalance${/ -s .*/u.exec(doctor)?.[0] ?? " -s SERVERS"}`;
   const step = canShed ? `if clients know all servers, run '${command}'` : "restart some clients";
-  return [`${step}: next to no client uses ${idle.map(nameOf).join(", ")}, while others are busy`];
+  return [`${step}: almost no clients use ${idle.map(nameOf).join(", ")}, while others are busy`];
 }
 
 function adviseOnMembers({ members }: Known, areOthersUnknown: boolean): string[] {
@@ -124,7 +124,7 @@ function adviseOnMembers({ members }: Known, areOthersUnknown: boolean): string[
   );
 }
 
-/** Names the whole disk with the most data, because `recover` refuses all that are not whole. */
+/** Names the intact disk with the most data, because `recover` rejects incomplete disks. */
 function adviseOnLostDisks(members: readonly MemberStatus[], observation: Observation): string[] {
   const { probes } = observation;
   if (isListWhole(observation) && probes.length > 0 && probes.every(isIncomplete)) {
@@ -150,11 +150,11 @@ export function listUnknown(observation: Observation, members: readonly MemberSt
     const [member, report] = [members[index]!, reportOf(probe)];
     if (probe.monitor?.ok === false) note(`latencies of %: ${probe.monitor.message}`, member);
     if (report?.mode === null && !report.hasDetails) {
-      note("the cause on %: ZooKeeper tells it only in its log", member);
+      note("the cause on %: ZooKeeper reports it only in its log", member);
     } else if (report?.hasDetails === false) {
       note("the disks of %: ZooKeeper does not report a full or stalled disk", member);
     } else if (report?.concerns === null) {
-      note("most alerts of %: its version does not judge itself", member);
+      note("most alerts of %: its version does not evaluate alerts", member);
     }
     const { isAlone, origin } = report?.standing?.branch ?? {};
     if (isAlone === true && origin?.cause === "alone" && member.problem === null) {
@@ -170,7 +170,7 @@ export function listUnknown(observation: Observation, members: readonly MemberSt
   const texts = [...gaps].map(([gap, names]) => gap.replace("%", () => names.join(", ")));
   const isReplicated = probes.some(reportOf) && !isStandalone(observation);
   if (config !== null || !isReplicated) return texts;
-  return ["the list of members: it takes a session, or 'conf' in the whitelist", ...texts];
+  return ["the member list: requires a session, or 'conf' in the whitelist", ...texts];
 }
 
 function nameOf({ id, name }: Pick<MemberStatus, "id" | "name">): string {

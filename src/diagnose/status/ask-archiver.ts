@@ -23,7 +23,7 @@ export async function askArchiver(
   const found = (alert: AlertName, what: string): MemberAlert => {
     return { alert, isFault: false, server: null, message: `${who} ${what}` };
   };
-  if (!answer.ok) return [found("EnsembleNotArchived", `does not answer (${answer.message})`)];
+  if (!answer.ok) return [found("EnsembleNotArchived", `is unreachable (${answer.message})`)];
   const { success, output } = v.safeParse(page, answer.value.body);
   if (!success) return [found("EnsembleNotArchived", "gives no status: is it its --health-port?")];
   const {
@@ -35,14 +35,14 @@ export async function askArchiver(
   } = output;
   const alerts: MemberAlert[] = [];
   const why = (problem ?? lastError) === null ? "" : ` (${problem ?? lastError})`;
-  if (!following) alerts.push(found("EnsembleNotArchived", `does not follow the ensemble${why}`));
+  if (!following) alerts.push(found("EnsembleNotArchived", `is not following the ensemble${why}`));
   else if (lagSeconds !== null && lagSeconds > LIMITS.archiveLagSeconds) {
     const lag = formatDuration(lagSeconds * 1000);
     alerts.push(found("EnsembleNotArchived", `is ${lag} behind${why}`));
   } else if (problem !== undefined) alerts.push(found("EnsembleNotArchived", `is not ready${why}`));
   if (drillAgeSeconds > LIMITS.drillDays * 86_400) {
     const age = formatDuration(drillAgeSeconds * 1000);
-    alerts.push(found("EnsembleArchiveNotVerified", `has had no good drill for ${age}`));
+    alerts.push(found("EnsembleArchiveNotVerified", `has not passed a restore test for ${age}`));
   }
   return alerts;
 }

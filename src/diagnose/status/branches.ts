@@ -1,4 +1,4 @@
-/** Finds the members that have another history, and words the choice between the two. No I/O. */
+/** Finds members whose history has diverged, and describes the recovery options. No I/O. */
 import {
   UNRECORDED_KEY,
   mayFollow,
@@ -37,9 +37,9 @@ export function describeHistory(probe: Probe): string | null {
 }
 
 /**
- * Returns the choices between the leader's history and those of the odd members.
+ * Returns the choices between the leader's history and those of diverged members.
  *
- * @param odd the members that stay out, with the names that steps use.
+ * @param odd the diverged members, with the names that steps use.
  */
 export function adviseOnBranches(
   odd: ReadonlyMap<Probe, string>,
@@ -51,7 +51,7 @@ export function adviseOnBranches(
   const sides = groupByHistory(leader === undefined ? whole : odd);
   if (leader === undefined) {
     const keep = (side: Side): string =>
-      `to keep ${describe(side)}, and give up what only the others have: ${stepToKeep(side)}`;
+      `to keep ${describe(side)}, and discard what only the others have: ${stepToKeep(side)}`;
     // A restore that has never served has no write of its own, so it comes last.
     const isUnused = ({ standing }: Side): number =>
       Number(newOrigin(standing ?? {}) !== undefined);
@@ -66,12 +66,12 @@ export function adviseOnBranches(
     const hasOtherLines = served?.branch?.isAlone === true || isRecoveredAlone(side.standing);
     const lines = hasOtherLines ? `give it ${LEADERS_LINES}, ` : "";
     const keepServed =
-      `to keep what is served, ${name}, and give up ${lossOf(side.standing, served, who)}: ` +
+      `to keep the live data, ${name}, and discard ${lossOf(side.standing, served, who)}: ` +
       `stop ${who}, run '${REJOIN}' there, ${lines}and start it`;
     if (![...whole.values()].includes(side.who[0] ?? "")) return [keepServed];
     return [
       keepServed,
-      `or, to keep ${describe(side)}, and give up ` +
+      `or, to keep ${describe(side)}, and discard ` +
         `${lossOf(served, side.standing, "the leader")}: ${stepToKeep(side)}`,
     ];
   });
@@ -130,7 +130,7 @@ function nameOf(standing: Standing): string {
   if (branch?.origin === undefined) return reach;
   const { cause, history, zxid, key } = branch.origin;
   const from =
-    key === UNRECORDED_KEY ? "an unknown moment" : `${formatHex(zxid)} of ${name(history)}`;
+    key === UNRECORDED_KEY ? "an unknown point" : `${formatHex(zxid)} of ${name(history)}`;
   if (newOrigin(standing) !== undefined) return `a restore to ${from}`;
   const how = { restore: "restored", undo: "restored", recovery: "recovered", alone: "run alone" };
   return `${reach} (${how[cause]} from ${from})`;

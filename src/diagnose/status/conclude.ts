@@ -1,4 +1,4 @@
-/** Decides on the state of an ensemble. What cannot be seen from here is never down, nor well. */
+/** Determines the ensemble's state. What is unobservable counts as neither down nor healthy. */
 import type { Mode } from "../../admin/index.ts";
 import { reportOf, type Observation, type Probe } from "./gather-status.ts";
 import { describeProblem, isTurnedAway, needsChoice } from "./problems.ts";
@@ -16,7 +16,7 @@ export interface Findings extends Pick<Status, "voters" | "inSync" | "mayFail" |
 
 type Conclusion = readonly [state: Status["state"], reason: string];
 
-const UNKNOWN = "cannot be judged from here";
+const UNKNOWN = "cannot be checked from here";
 
 export function conclude(findings: Findings): Conclusion {
   const { members, head, mayWrite, observation } = findings;
@@ -24,24 +24,24 @@ export function conclude(findings: Findings): Conclusion {
     return concludeWithoutService(findings);
   }
   if (members.some(({ problem }) => problem === "writesHang")) {
-    return ["down", "takes no writes: requests wait, and none ends"];
+    return ["down", "is not writable: requests are queued, and none completes"];
   }
-  // The list of members may be that of the odd leader, so its counts would mislead.
+  // The member list may come from the diverged leader, so its counts would mislead.
   const leaders = members.filter(({ role }) => role === "leader");
   if (leaders.length > 1 && leaders.some(({ problem }) => needsChoice(problem))) {
-    return ["degraded", "serves, but two servers lead different histories, and both take writes"];
+    return ["degraded", "has a split brain: two leaders with diverged histories accept writes"];
   }
   if (head === undefined && isListWhole(observation) && !isUnsure(members)) {
-    return ["down", "takes no writes: its leader does not answer"];
+    return ["down", "is not writable: its leader is not responding"];
   }
   if (!mayWrite && isListWhole(observation)) {
     const why = isStandalone(observation) ? "" : `: only ${shareOf(findings)}`;
-    return ["down", `takes no writes${why}`];
+    return ["down", `is not writable${why}`];
   }
   return concludeByMembers(findings) ?? concludeByAlerts(findings);
 }
 
-/** Whether the members are all there are. Without a list, three servers are likely all. */
+/** Whether the member list is complete. Without a configuration, three servers likely are. */
 export function isListWhole(observation: Observation): boolean {
   const { config, probes } = observation;
   return config !== null || isStandalone(observation) || probes.length >= 3;
@@ -58,24 +58,24 @@ export function isStandalone({ config, probes }: Observation): boolean {
 
 function concludeWithoutService({ members, mayWrite, observation }: Findings): Conclusion {
   const running = observation.probes.filter(reportOf).length;
-  const verb = running === 1 ? "answers" : "answer";
-  const answering = `${running} of ${members.length} servers ${verb}`;
+  const answering = `${running} of ${members.length} servers responded`;
   if (mayWrite || !isListWhole(observation)) {
     if (running > 0) return ["unknown", `${UNKNOWN}: ${answering}, without a leader`];
     if (isTurnedAway(members))
-      return ["unknown", `${UNKNOWN}: servers accept connections, but turn this caller away`];
-    const who = members.length === 1 ? "the one known server does not answer" : "no server answers";
+      return ["unknown", `${UNKNOWN}: servers accept connections, but reject this client`];
+    const who =
+      members.length === 1 ? "the only known server is unreachable" : "no server responds";
     return ["unknown", `${UNKNOWN}: ${who}`];
   }
   if (hasRole(members, "read-only")) {
-    return ["down", "has no quorum: it serves only reads, of old data"];
+    return ["down", "has no quorum: it serves only stale reads"];
   }
-  if (running === 0) return ["down", "does not serve: no server answers"];
+  if (running === 0) return ["down", "is not serving: no server responds"];
   const problem = members[0]?.problem ?? null;
   if (isStandalone(observation) && members.length === 1 && problem !== null) {
-    return ["down", `does not serve: its only server reports '${describeProblem(problem)}'`];
+    return ["down", `is not serving: its only server reports '${describeProblem(problem)}'`];
   }
-  return ["down", `does not serve: it has no leader, and ${answering}`];
+  return ["down", `is not serving: it has no leader, and ${answering}`];
 }
 
 function concludeByMembers(findings: Findings): Conclusion | null {
@@ -83,41 +83,45 @@ function concludeByMembers(findings: Findings): Conclusion | null {
   const has = (wanted: MemberStatus["problem"]) =>
     members.some(({ problem }) => problem === wanted);
   if (has("otherEnsemble")) {
-    return ["degraded", "serves, but the servers belong to different ensembles"];
+    return ["degraded", "is serving, but the servers belong to different ensembles"];
   }
   if (hasRole(members, "leader") && has("staleLeader")) {
-    return ["degraded", "serves, but two servers claim to lead"];
+    return ["degraded", "is serving, but two servers claim to be leader"];
   }
   if (members.some(({ problem }) => needsChoice(problem))) {
-    return ["degraded", `serves, but its servers have different histories: ${shareOf(findings)}`];
+    return ["degraded", `is serving, but server histories have diverged: ${shareOf(findings)}`];
   }
-  if (has("otherData")) return ["degraded", "serves, but its servers have different data"];
+  if (has("otherData")) return ["degraded", "is serving, but server data has diverged"];
   const isListKnown = observation.config !== null || isStandalone(observation);
   if (!isListKnown && (head === undefined || members.length === 1)) {
-    return ["degraded", "serves, but its other servers are unknown"];
+    return ["degraded", "is serving, but its other servers are unknown"];
   }
   if (isUnsure(members)) {
-    return ["degraded", `serves, but only ${inSync} of ${voters} voters can be checked`];
+    return ["degraded", `is serving, but only ${inSync} of ${voters} voters can be checked`];
   }
-  const spare = mayFail === 0 ? "one more failure stops it" : `${mayFail} more may fail`;
-  if (inSync < voters) return ["degraded", `serves, but only ${shareOf(findings)}: ${spare}`];
+  const spare = mayFail === 0 ? "one more failure stops it" : tolerance(mayFail);
+  if (inSync < voters) return ["degraded", `is serving, but only ${shareOf(findings)}: ${spare}`];
   const troubled = members.filter(({ problem }) => problem !== null).length;
   if (troubled === 0) return null;
   const who = troubled === 1 ? "1 server has a problem" : `${troubled} servers have problems`;
-  return ["degraded", `serves and ${shareOf(findings)}, but ${who}`];
+  return ["degraded", `is serving and ${shareOf(findings)}, but ${who}`];
 }
 
 function concludeByAlerts(findings: Findings): Conclusion {
   const { alerts, dataRoom, mayFail, observation } = findings;
   if (dataRoom?.state === "full") {
-    return ["degraded", "serves, but refuses writes that add data: its memory is full"];
+    return ["degraded", "is serving, but rejects writes that add data: its memory is full"];
   }
   const serves = isStandalone(observation)
-    ? "serves from one standalone server"
-    : `serves: ${shareOf(findings)}, and ${mayFail === 0 ? "none" : mayFail} may fail`;
+    ? "is serving from one standalone server"
+    : `is serving: ${shareOf(findings)}; ${tolerance(mayFail)}`;
   const count = alerts.length + Number(dataRoom?.state === "low");
   if (count === 0) return ["well", serves];
   return ["well", `${serves}; it has ${count === 1 ? "1 warning" : `${count} warnings`}`];
+}
+
+function tolerance(count: number): string {
+  return `tolerates ${count} ${count === 1 ? "failure" : "failures"}`;
 }
 
 function shareOf({ inSync, voters }: Findings): string {

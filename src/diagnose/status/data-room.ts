@@ -1,4 +1,4 @@
-/** The sentences about an ensemble whose data nears the memory of a voter. No I/O. */
+/** Messages for an ensemble whose data is approaching a voter's memory limit. No I/O. */
 import type { DataRoom } from "../../admin/index.ts";
 import { formatBytes, formatCount } from "../../base/index.ts";
 
@@ -8,7 +8,7 @@ export function describeRoom(room: DataRoom): string {
   const use = `${formatBytes(usedBytes)} of the ${formatBytes(maxBytes)}`;
   const limit = `server ${serverId} can hold in ${memoryBytes / 2 ** 20} MiB`;
   const names = largest.map(({ path, bytes, nodes }) => {
-    const count = nodes === 1 ? "1 node" : `${formatCount(nodes)} nodes`;
+    const count = nodes === 1 ? "1 znode" : `${formatCount(nodes)} znodes`;
     return `${path} (${formatBytes(bytes)}, ${count})`;
   });
   if (isOfClients(room)) {
@@ -28,7 +28,7 @@ export function adviseOnRoom(room: DataRoom | null): string[] {
 export function stepForRoom(room: DataRoom): string {
   const step = isOfClients(room)
     ? "stop the clients that 'ensemble sessions --sort watches' lists first"
-    : "delete nodes";
+    : "delete znodes";
   return `${step}, or give the servers more memory`;
 }
 

@@ -55,9 +55,7 @@ export function evaluateMember(probe: Probe, observation: Observation): Verdict 
   return isStopped ? out("connectionRefused", detail) : { problem, detail, isInSync };
 }
 
-/**
- * A follower notices the end of its leader at once. So if one serves, the only absent voter runs.
- */
+/** Followers notice a leader's exit immediately. So if one serves, the only absent voter is up. */
 function isHiddenLeader(probe: Probe, observation: Observation): boolean {
   const others = observation.probes.filter((each) => each !== probe && isVoter(each, observation));
   const reports = others.map(reportOf);
@@ -78,7 +76,7 @@ export function isVoter(probe: Probe, { config }: Pick<Observation, "config">): 
 function evaluateReport(probe: Probe, report: ServerReport, observation: Observation): Verdict {
   const { config, probes } = observation;
   const leader = leaderOf(probes);
-  // With `leaderServes=no`, the leader is well although it is not ready for clients.
+  // With `leaderServes=no`, the leader is healthy although it is not ready for clients.
   const [cause] = report.causes
     .filter(({ code }) => code !== "not-accepting-clients")
     .map(({ code, message }) => ({ problem: problemOfCause(code), message }))
@@ -114,7 +112,7 @@ function evaluateReport(probe: Probe, report: ServerReport, observation: Observa
     return out("notInSync");
   }
   if (probe.isStuck === true)
-    return out("writesHang", `Requests without an answer: ${report.outstanding ?? 0}`);
+    return out("writesHang", `Outstanding requests: ${report.outstanding ?? 0}`);
   if (probe.isBehind === true) return out("behind");
   const fault = concernsOf(probe, observation).find(({ isFault }) => isFault);
   if (fault !== undefined)
@@ -130,7 +128,7 @@ function isForeign(probe: Probe, { probes, config }: Observation): boolean {
   if (own === undefined || main === undefined) return false;
   if (own.mode === "standalone") return config !== null || own !== main;
   if (own.mode === "leader" && own !== main && isAlone(probe)) {
-    // A recovery that the others have not followed leaves a choice. Otherwise lines are wrong.
+    // After a recovery that the others did not follow, the user must choose. Else it is bad config.
     const isRecovered = own.standing?.branch?.origin?.cause === "recovery";
     if (!isRecovered || own.historyId === main.historyId) return true;
   }
@@ -149,7 +147,7 @@ function hasFormerVoters(probe: Probe, leader: ServerReport | undefined): boolea
   return votersOf(config).some((id) => id !== leader?.id);
 }
 
-/** A member tells this itself only if it hears the others. It ignores another ensemble's disk. */
+/** A member detects this only if it hears the others. Ignores another ensemble's disk. */
 function lacksWholeDisks({ config }: ServerReport, probes: readonly Probe[]): boolean {
   if (config === null || leaderOf(probes) !== undefined) return false;
   const lost = probes.filter((probe) => isIncomplete(probe) && probe.member.isForeign !== true);
@@ -167,7 +165,7 @@ function isShutOut({ ensembleId }: ServerReport, probes: readonly Probe[]): bool
   );
 }
 
-/** Returns whether the leader has a member in sync; null if it does not tell. */
+/** Returns whether the leader has a member in sync; null if it does not report. */
 function askLeaderAbout(probe: Probe, observation: Observation): boolean | null {
   const { probes, config } = observation;
   const leader = leaderOf(probes);
@@ -176,7 +174,7 @@ function askLeaderAbout(probe: Probe, observation: Observation): boolean | null 
   const votes = isVoter(probe, observation);
   // An observer may learn from a follower.
   if (report.hasDetails) return report.learners.has(id) || (votes ? false : null);
-  // ZooKeeper tells only a number, which says nothing about a follower that answers.
+  // ZooKeeper reports only a number, which says nothing about a follower that answers.
   if (!votes || config === null || reportOf(probe) !== undefined) return null;
   const monitor = leader?.monitor?.ok === true ? leader.monitor.value : undefined;
   const synced = numberOf(monitor?.get("synced_followers"));

@@ -61,7 +61,7 @@ export function evaluateStatus(
   };
 }
 
-/** An only voter takes writes, whatever the lines of the server that was asked first say. */
+/** A sole voter accepts writes, so its configuration overrides that of the first seed. */
 function configInForce({ probes, config }: Observation): Observation["config"] {
   const leader = leaderOf(probes);
   return leader !== undefined && isAlone(leader) ? (reportOf(leader)?.config ?? config) : config;

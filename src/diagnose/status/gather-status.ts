@@ -56,7 +56,7 @@ export async function gatherStatus(
     probes = await lookAgain();
     waiting = keepWaiting(waiting, probes, firstZxid);
   }
-  // Reads also wait for a moment, without a new zxid. A new session is a write, and settles it.
+  // Reads also queue briefly without a new zxid. Opening a session tests whether writes work.
   if (waiting.length > 0 && (await takesSession(probes, options))) waiting = [];
   if (waiting.length > 0) {
     probes = await lookAgain();
@@ -70,7 +70,7 @@ export async function gatherStatus(
   };
 }
 
-/** Returns those of the members at which requests wait, while the zxid is still the first one. */
+/** Returns the members with outstanding requests, if the zxid has not advanced. */
 function keepWaiting(
   members: readonly Member[],
   probes: readonly Probe[],
@@ -127,7 +127,7 @@ export function lacksOthers(probe: Probe, probes: readonly Probe[]): boolean {
   });
 }
 
-/** Whether a member's disk has no vote, and is no survivor for `recover`. */
+/** Whether a member's disk is incomplete: it cannot vote, and `recover` cannot use it. */
 export function isIncomplete(probe: Probe): boolean {
   const codes = ["incomplete-disk", "resyncing-after-damage"];
   return reportOf(probe)?.causes.some(({ code }) => codes.includes(code)) === true;
@@ -139,7 +139,7 @@ export function isAlone(probe: Probe): boolean {
 }
 
 /**
- * Returns the last zxid that a learner has applied and, if the leader tells it, has on its disk.
+ * Returns the last zxid that a learner has applied and, if the leader reports it, has on its disk.
  * Returns null for other members. A learner that serves has the whole history before its leader's
  * epoch, even if it reports an earlier zxid.
  */

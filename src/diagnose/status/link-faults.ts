@@ -57,7 +57,7 @@ function listLinks(probes: readonly Probe[]): Link[] {
   );
 }
 
-/** Of the two ends, it is the one that has this trouble with more servers. */
+/** Blames the end that has failing links with more servers. */
 function blame(link: Link, links: readonly Link[], probes: readonly Probe[]): [Probe, Problem] {
   const { from, to, stage, id } = link;
   const hostAt = (probe: Probe): string | undefined =>

@@ -8,7 +8,7 @@ const TREES_DIFFER = "EnsembleTreesDiffer";
 const ODD_LEADER: Concern = {
   alert: TREES_DIFFER,
   isFault: true,
-  message: "it leads with other data than all its followers",
+  message: "it is the leader, and its data differs from all followers'",
 };
 const ONE_OF_TWO: Concern = {
   ...ODD_LEADER,
@@ -53,7 +53,7 @@ export function listAlerts(
 
 /** Returns the step for an alert, with the member and the fix. */
 export function stepForAlert({ alert, message }: MemberAlert, who: string | null): string {
-  return `${who === null ? "" : `look at ${who}, because `}${message}: ${describeFix(alert)}`;
+  return `${who === null ? "" : `check ${who}, because `}${message}: ${describeFix(alert)}`;
 }
 
 /** A server that reports no alerts is evaluated by `srvr` and `mntr`, without a history. */

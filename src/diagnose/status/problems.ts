@@ -1,4 +1,4 @@
-/** What can be wrong with one member: the words for the table, and the step that fixes it. */
+/** Member problems: the state label for the table, and the remedy. */
 import { describeFix, type AlertName } from "../../health/index.ts";
 
 /** The words for a problem. `who` is the member, such as "server 2 (zk2:2181)". */
@@ -7,12 +7,12 @@ type Wording = readonly [state: string, step: (who: string) => string];
 /** A server refuses to start as the observer of a single voter without that setting. */
 export const LEADERS_LINES = "the leader's server.N lines and standaloneEnabled=false";
 
-const readLog = (who: string): string => `wait for ${who}; if this lasts, read its log`;
+const readLog = (who: string): string => `wait for ${who}; if this persists, check its log`;
 
 const chooseHistory = (who: string): string =>
   `choose between the data of ${who} and that of the others: 'ensemble status' has the commands`;
 
-const fixOf = (alert: AlertName) => (who: string) => `look at ${who}: ${describeFix(alert)}`;
+const fixOf = (alert: AlertName) => (who: string) => `check ${who}: ${describeFix(alert)}`;
 
 /** In the order in which to deal with them: causes come before their effects. */
 const wordings = {
@@ -23,21 +23,21 @@ const wordings = {
   wrongEnsemble: [
     "foreign disk",
     (who) =>
-      `give ${who} its own data folder back; ` +
-      "or, to give up what only this folder has, move it away",
+      `put the original data directory of ${who} back; or move this one away, which discards any ` +
+      "data that only it has",
   ],
-  otherBranch: ["other branch", chooseHistory],
+  otherBranch: ["history diverged", chooseHistory],
   lostWrites: ["has more writes", chooseHistory],
   laterHistory: ["later history", chooseHistory],
   formerVoters: [
     "former voters",
-    (who) => `end the wait of ${who} for former voters: set ${LEADERS_LINES} there, and restart`,
+    (who) => `stop ${who} waiting for former voters: set ${LEADERS_LINES} there, and restart`,
   ],
   tooFewWholeDisks: [
     "too few disks",
     (who) => `bring the lost disks back, or run 'ensemble recover zoo.cfg' on ${who}`,
   ],
-  diskFull: ["disk full", (who) => `make space on the disk of ${who}; it continues by itself`],
+  diskFull: ["disk full", (who) => `free up disk space on ${who}; it resumes automatically`],
   diskStalled: [
     "disk stalled",
     (who) => `check the disk of ${who} with 'iostat -x 1' and 'dmesg', or replace it`,
@@ -49,18 +49,18 @@ const wordings = {
   wrongId: [
     "wrong myid",
     (who) =>
-      `another server has the id of ${who}: compare the file myid of both with their ` +
-      "server.N lines, and correct and restart only the one that differs",
+      `another server has the id of ${who}: compare both myid files with their server.N lines, ` +
+      "and correct and restart only the one that differs",
   ],
   portTaken: [
-    "port taken",
+    "port in use",
     (who) =>
-      `see with 'ss -tanp' what holds the port of ${who}: ` +
-      "end another program, but correct myid if it is a server of this ensemble",
+      `use 'ss -tanp' to find the process that holds the port of ${who}: if it is a server of ` +
+      "this ensemble, correct myid; otherwise stop it",
   ],
   cannotListen: [
     "cannot listen",
-    (who) => `correct the file myid of ${who}, its server.N line, or its DNS name, and restart it`,
+    (who) => `correct the myid file of ${who}, its server.N line, or its DNS name, and restart it`,
   ],
   wrongAddress: [
     "wrong address",
@@ -74,10 +74,9 @@ const wordings = {
       "and check that they resolve its name to its address",
   ],
   cannotDial: [
-    "cut off",
+    "partitioned",
     (who) =>
-      `let ${who} through to the quorum and election ports of ` +
-      "the others: check its firewall and its routes",
+      `allow ${who} to reach its peers' quorum and election ports: check its firewall and routes`,
   ],
   peerTlsFails: [
     "quorum TLS fails",
@@ -86,70 +85,69 @@ const wordings = {
       "the trust store and the ssl.quorum settings of the others",
   ],
   peerLoginFails: [
-    "login fails",
+    "quorum auth fails",
     (who) =>
       `give ${who} the JAAS password or keytab and the quorum.auth ` +
       "settings of the others, and restart it",
   ],
   connectionRefused: [
     "not running",
-    (who) => `start ${who}; if it ends or is still loading its data, its log tells why`,
+    (who) => `start ${who}; if it exits or is still loading data, check its log`,
   ],
   silent: [
     "frozen",
-    (who) => `look at the process of ${who}: stopped, swapping or out of CPU? Resume or restart it`,
+    (who) => `check whether ${who} is suspended, swapping or starved of CPU; resume or restart it`,
   ],
   unreachable: ["unreachable", (who) => `check the machine of ${who}, and the network to it`],
   unknownHost: ["unknown host", (who) => `check the name of ${who} in the DNS`],
   tlsFailed: ["TLS fails", (who) => `check --tls-ca, --tls-cert and the certificate of ${who}`],
   closed: [
-    "hangs up",
+    "connection closed",
     (who) =>
-      `check whether ${who} allows this host no more connections (maxClientCnxns), ` +
-      "or needs --tls or --tls-cert",
+      `check whether this host has reached maxClientCnxns on ${who}, or needs --tls or --tls-cert`,
   ],
-  badAnswer: ["no ZooKeeper", (who) => `check the port of ${who}: another service answers there`],
+  badAnswer: ["not ZooKeeper", (who) => `check the port of ${who}: another service answers there`],
   noAddress: [
     "no address",
-    (who) => `name all servers with -s, because the configuration has no client port for ${who}`,
+    (who) => `list all servers with -s, because the configuration has no client port for ${who}`,
   ],
   notMember: [
     "not a member",
     (who) => `add ${who} with 'reconfig', or take it out of the clients' connection strings`,
   ],
   staleLeader: [
-    "former leader",
+    "stale leader",
     (who) => `check the network of ${who}; restart it if it does not step down`,
   ],
-  recovering: ["loads its data", readLog],
+  recovering: ["loading data", readLog],
   resyncingAfterDamage: [
-    "damaged history",
-    (who) => `check the disk of ${who}; it votes again when a leader has sent it all data`,
+    "corrupt history",
+    (who) => `check the disk of ${who}; it votes again after a full resync from the leader`,
   ],
   joinFails: [
     "cannot join",
     (who) =>
-      `check the network between ${who} and the other servers, also for packets of ` +
-      "full size ('ping -M do -s 1472'), and then its disk and its log",
+      `check the network between ${who} and the other servers, including the MTU ('ping -M do -s ` +
+      "1472'), then its disk and its log",
   ],
   behind: ["behind", (who) => `check the disk and the network of ${who}; 'top' shows the load`],
   notInSync: ["not in sync", (who) => `check the network between ${who} and the leader`],
   synchronising: ["synchronising", readLog],
   incompleteDisk: [
     "empty disk",
-    (who) => `wait until a leader has sent ${who} all data; it has no vote before that`,
+    (who) => `wait for ${who} to resync from a leader; it cannot vote until then`,
   ],
   readOnly: [
-    "reads only",
+    "read-only",
     (who) => `check that ${who} reaches the other servers' quorum and election ports`,
   ],
   lookingForLeader: [
     "has no leader",
     (who) => `check that ${who} reaches the other servers' quorum and election ports`,
   ],
-  notServing: ["does not serve", (who) => `read the log of ${who}`],
-  otherData: ["other data", fixOf("EnsembleTreesDiffer")],
-  hadOtherData: ["had other data", fixOf("EnsembleHistoryDamaged")],
+  notServing: ["not serving", (who) => `read the log of ${who}`],
+  otherData: ["data diverged", fixOf("EnsembleTreesDiffer")],
+  hadOtherData: ["recently diverged", fixOf("EnsembleHistoryDamaged")],
   filesMissing: ["files missing", fixOf("EnsembleFilesDeleted")],
   diskNearlyFull: ["disk nearly full", fixOf("EnsembleVolumeFills")],
   certificateExpired: ["certificate expired", fixOf("EnsembleCertificateExpires")],
@@ -177,7 +175,7 @@ const FAULTS: ReadonlyMap<string, Problem> = new Map<AlertName, Problem>([
   ["EnsembleCrlExpires", "crlExpired"],
 ]);
 
-/** Whether a member stays out until a person has chosen between two histories. */
+/** Whether a member has diverged, and cannot join until the user chooses a history. */
 export function needsChoice(problem: Problem | null): boolean {
   return problem !== null && wordings[problem][1] === chooseHistory;
 }
@@ -198,7 +196,7 @@ export function followsFromLinks(problem: Problem): boolean {
   return rankOf(problem) >= rankOf("joinFails") && rankOf(problem) <= rankOf("lookingForLeader");
 }
 
-/** Whether the server runs, but turns this caller away. That tells nothing about its health. */
+/** Whether the server is up but rejects this client, which says nothing about its health. */
 export function isRefusal(problem: Problem | null): boolean {
   return problem === "closed" || problem === "tlsFailed";
 }
@@ -222,7 +220,7 @@ export function problemOfCause(code: string): Problem {
   return problems.find((problem) => problem === name) ?? "notServing";
 }
 
-/** Whether some member runs, but turns this caller away. */
+/** Whether some member is up but rejects this client. */
 export function isTurnedAway(members: readonly { readonly problem: Problem | null }[]): boolean {
   return members.some(({ problem }) => isRefusal(problem));
 }

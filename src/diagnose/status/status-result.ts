@@ -14,13 +14,13 @@ export interface Status {
   readonly leader: number | null;
   readonly voters: number;
   readonly inSync: number;
-  /** So many more voters may fail, whichever they are. */
+  /** Worst-case number of further voter failures that the quorum tolerates. */
   readonly mayFail: number;
   readonly dataRoom: DataRoom | null;
   readonly members: readonly MemberStatus[];
   /** The conditions of alerts that hold, besides those that the fields above show. */
   readonly alerts: readonly MemberAlert[];
-  /** What the servers do not tell, and why. */
+  /** What the servers do not report, and why. */
   readonly unknown: readonly string[];
   /** The steps to take, the most urgent first. */
   readonly next: readonly string[];

@@ -33,7 +33,7 @@ export async function logIn(facts: ServerFacts, caller: Caller): Promise<Login> 
   if (scheme === "ip" && words.length <= 1) return [addressId(remoteAddress)];
   if (scheme === "x509" && words.length <= 1) return byCertificate(facts, certificate);
   if (scheme === "digest" && (words.length === 1 || credentials.includes(":"))) {
-    return auth.schemes.has(scheme) ? digestIds(credentials, auth) : "digest is turned off";
+    return auth.schemes.has(scheme) ? digestIds(credentials, auth) : "digest is disabled";
   }
   if (scheme === "sasl") return bySaslPassword(facts, credentials);
   if (/^(?:bearer|jwt)$/iu.test(scheme)) return byToken(facts, credentials, remoteAddress);
@@ -49,12 +49,12 @@ function textOf(header: string): string {
 
 function byTicket({ clients, config, tls }: ServerFacts, token: string, remote: string): Login {
   const { kerberos } = clients.authenticator;
-  if (kerberos === undefined) return "this server takes no Kerberos tickets";
+  if (kerberos === undefined) return "Kerberos is not enabled on this server";
   const verdict = kerberos.negotiate(Buffer.from(token, "base64"));
   if ("user" in verdict) return saslIds(verdict.user, config.auth);
   // The reason names principals and files, so it is for the log, as with clients.
-  tls.log.warn("Refusing a ticket at the admin port", { remote, reason: verdict.reason });
-  return "the ticket is refused";
+  tls.log.warn("Rejected a Kerberos ticket on the admin port", { remote, reason: verdict.reason });
+  return "the ticket was rejected";
 }
 
 function byCertificate(
@@ -62,14 +62,14 @@ function byCertificate(
   verified: VerifiedCertificate | null,
 ): Login {
   if (verified === null) {
-    return "there is no certificate; it takes HTTPS and admin.needClientAuth=true";
+    return "no client certificate; x509 requires HTTPS and admin.needClientAuth=true";
   }
   if (tls.client === null) return "this server has no trust store for clients";
   const { certificate: own, handshake } = verified;
   const problem = chainProblem(own, tls.client.files, handshake, clock.wallMs());
   if (problem !== null) return problem;
   const ids = clients.authenticator.certificateIds(subjectName(own), certificateUris(own));
-  return ids.length === 0 ? "the certificate names nobody" : ids;
+  return ids.length === 0 ? "the certificate maps to no identity" : ids;
 }
 
 /** Takes the users of DIGEST-MD5. */
@@ -79,15 +79,15 @@ function bySaslPassword({ config: { auth } }: ServerFacts, credentials: string):
   const known = auth.saslPasswords.get(user);
   const hash = (text: string): Buffer => createHash("sha256").update(text).digest();
   const isSame = timingSafeEqual(hash(rest.join(":")), hash(known ?? ""));
-  return isSame && known !== undefined ? saslIds(user, auth) : "the user or the password is wrong";
+  return isSame && known !== undefined ? saslIds(user, auth) : "invalid user name or password";
 }
 
 async function byToken({ clients }: ServerFacts, token: string, remote: string): Promise<Login> {
   const { tokens } = clients.authenticator;
-  if (tokens === undefined) return "this server takes no tokens";
+  if (tokens === undefined) return "JWT authentication is not enabled on this server";
   const verdict = await tokens.verify(Buffer.from(token), remote);
   // The log has the reason, as for clients.
   return verdict.kind === "valid"
     ? [{ scheme: "jwt", id: verdict.subject }]
-    : "the token is refused";
+    : "the token was rejected";
 }

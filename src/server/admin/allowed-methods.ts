@@ -21,6 +21,6 @@ export function allowMethods(methodsOf: (request: Request) => readonly Method[])
     }
     response.set("Allow", allowed.join(", "));
     if (request.method === "OPTIONS") response.end();
-    else response.status(405).json({ error: `The path takes ${methods.join(" and ")}` });
+    else response.status(405).json({ error: `This path allows ${methods.join(" and ")}` });
   };
 }

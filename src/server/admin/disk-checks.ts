@@ -1,8 +1,4 @@
-/**
- * Readiness checks of the disk: whether it is full or stalled, or its history was damaged. The
- * storage and the queue in front of it provide the numbers. This file turns them into causes with
- * messages.
- */
+/** Readiness checks for a full or stalled disk, and for corrupt history. */
 import type { Storage } from "../../storage/index.ts";
 import type { DiskCondition } from "../replica/disk-space.ts";
 import type { ReadinessCause, ReadinessCheck } from "./readiness.ts";
@@ -15,11 +11,11 @@ const full: ReadinessCause = {
 const quarantined: ReadinessCause = {
   code: "resyncing-after-damage",
   message:
-    "The history on the disk was damaged and is moved aside: the server has no vote until a " +
-    "leader has given it all. Its log says what was damaged, and where it is now",
+    "Corrupt files were quarantined: the server cannot vote until it has resynced from a leader. " +
+    "Its log names the files and their new location",
 };
 
-/** Creates the check for a damaged history, for a server whose storage is open. */
+/** Creates the check for corrupt history, for a server whose storage is open. */
 export function quarantineCheck(storage: Storage): ReadinessCheck {
   return () => (storage.isDamaged ? quarantined : null);
 }
@@ -31,6 +27,6 @@ export function diskCause(condition: DiskCondition, stallLimitMs: number): Readi
   const seconds = Math.round(condition.syncingForMs / 1000);
   return {
     code: "disk-stalled",
-    message: `The disk has been busy with one write for ${seconds} s`,
+    message: `A disk write has been blocked for ${seconds} s`,
   };
 }

@@ -1,4 +1,4 @@
-/** Measures the files of a folder, for the reports. */
+/** Measures the files of a directory, for the reports. */
 import { readdir, stat } from "node:fs/promises";
 import path from "node:path";
 

@@ -93,7 +93,7 @@ export class FourLetterWordService {
     } else if (answer instanceof Promise) {
       socket.end(await answer);
     } else if (this.#longAnswers >= LONG_ANSWERS_MAX) {
-      socket.end(`${word} is not executed because too many are being answered; try again\n`);
+      socket.end(`${word} is not executed because too many are in progress; try again\n`);
     } else {
       this.#longAnswers += 1;
       try {
@@ -120,7 +120,7 @@ async function sendInPieces(socket: ClientSocket, text: Iterable<string>): Promi
       if (piece.length < PIECE_LENGTH) continue;
       length += piece.length;
       if (length > ANSWER_LENGTH_MAX) {
-        piece += "\nThe answer is longer than what is sent\n";
+        piece += "\nOutput truncated\n";
         break;
       }
       await write(socket, piece);

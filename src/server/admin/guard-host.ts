@@ -1,9 +1,9 @@
 /**
- * Keeps web sites away from the admin port. A site can point its own name to this machine, and then
- * use the port through a browser there, even on loopback. Only the `Host` header shows that.
+ * Protects the admin port from DNS rebinding: a web site can point its own name at this machine and
+ * reach the port through a browser, even on loopback. Only the `Host` header reveals that.
  *
- * Monitors, Services and proxies use names that the server cannot know. So without a list of names,
- * only a browser is refused that comes straight to loopback.
+ * Monitors, Services and proxies use names that the server cannot know. So without an allowlist,
+ * only browsers that connect directly to loopback are rejected.
  */
 import type { IncomingHttpHeaders } from "node:http";
 import { isIP } from "node:net";
@@ -36,7 +36,7 @@ export function hostProblem(arrival: Arrival, { own, listed }: HostNames): strin
   const isStraight =
     isLoopback(arrival.localAddress) && Number(url?.port || 80) === arrival.localPort;
   if (listed === null && !(isStraight && isBrowser(arrival.headers))) return null;
-  return `The admin port does not have the name '${name}': add it to ensemble.admin.hostNames`;
+  return `Host '${name}' is not allowed on the admin port: add it to ensemble.admin.hostNames`;
 }
 
 /**

@@ -1,6 +1,6 @@
 /**
- * The page at the admin server's `/`, for a person with a browser: the server's state, and its
- * commands. A link only looks. Resets are buttons, so that no crawler or preview presses them.
+ * The admin server's home page: the server's state and its commands. Links are read-only. Resets
+ * are buttons, so that no crawler or preview triggers them.
  */
 import type { AdminCommand } from "./commands/admin-command.ts";
 import type { ProbeAnswer } from "./probes.ts";
@@ -24,7 +24,7 @@ export function formatHomePage(
   return [
     `<!doctype html><html lang="en"><meta charset="utf-8"><title>${title}</title>`,
     `<h1>${title}</h1>`,
-    `<p>It ${mode === null ? "does not serve" : `serves as ${mode}`}.</p>`,
+    `<p>${mode === null ? "Not serving" : `Serving as ${mode}`}.</p>`,
     ...causes.map(({ code, message }) => `<p><b>${code}</b>: ${escapeHtml(message)}.</p>`),
     "<p><code>ensemble status</code> shows all servers, and the next step.</p>",
     "<h2>Reports</h2><ul>",

@@ -18,7 +18,7 @@ export function portCheck(port: Port, consequence: string): ReadinessCheck {
     if (problem === undefined) return null;
     return {
       code: problem.code === "EADDRINUSE" ? "port-taken" : "cannot-listen",
-      message: `${problem.message}. ${consequence}; it tries again each second`,
+      message: `${problem.message}. ${consequence}; retrying every second`,
     };
   };
 }

@@ -70,19 +70,19 @@ export class Probes {
       if (peer.role !== "leading" || !config.replicated || config.leaderServes) return null;
       return {
         code: "not-accepting-clients",
-        message: "The server leads, and leaderServes=no keeps clients away from the leader",
+        message: "The server is the leader, and does not accept clients (leaderServes=no)",
       };
     }
     if (peer.role === "looking") {
-      return { code: "looking-for-leader", message: "The server has no leader and looks for one" };
+      return { code: "looking-for-leader", message: "The server is looking for a leader" };
     }
     if (!peer.isServing) {
       return {
         code: "synchronising",
         message:
           peer.role === "leading"
-            ? "The server leads and waits for a quorum to have its history"
-            : "The server is taking over the leader's history",
+            ? "The server is the leader, and is waiting for a quorum to synchronise"
+            : "The server is synchronising with the leader",
       };
     }
     return { code: "not-serving", message: "The server is stopping" };
@@ -105,7 +105,7 @@ export class Probes {
         ? `It was elected, but no quorum has joined it${at}`
         : `It cannot join server ${leader}${at}`;
     const facts = [
-      ...(isIdle ? [`nothing has come for ${formatDuration(joinIdleMs)}`] : []),
+      ...(isIdle ? [`nothing received for ${formatDuration(joinIdleMs)}`] : []),
       ...(failed === undefined ? [] : [describeStreak(failed, clock.monotonicMs())]),
     ];
     return { code: "join-fails", message: `${what}: ${facts.join(", and ")}` };
@@ -116,8 +116,8 @@ export class Probes {
     return {
       code: "incomplete-disk",
       message:
-        "The disk was empty at the start, or had lost data. The server has no vote until a " +
-        "leader has sent it all data",
+        "The disk was empty at startup, or had lost data. The server cannot vote until it has " +
+        "resynced from a leader",
     };
   }
 
@@ -135,7 +135,7 @@ export class Probes {
   #checkEnsemble(): ReadinessCause | null {
     const rejection = this.#facts.parts?.replica.peer.rejection;
     if (rejection === undefined) return null;
-    return { code: rejection.code, message: `The leader is refused. ${rejection.reason}` };
+    return { code: rejection.code, message: `Refusing to follow the leader. ${rejection.reason}` };
   }
 
   #checkDisk(): ReadinessCause | null {

@@ -54,7 +54,7 @@ export function formatDetails(
   return `${lines.join("\n")}\n`;
 }
 
-/** Returns what fails again and again. An error of a reload may quote settings, as `conf` does. */
+/** Returns repeated failures. A reload error may quote settings, so it requires `conf`. */
 function formatFailures({ parts, settings, config, openMs }: ServerFacts): string[] {
   const { failedReloads: reloads } = settings;
   const error = config.live.fourLetterWords.has("conf") ? {} : { error: "see its log" };
@@ -83,7 +83,7 @@ function formatRoom(facts: ServerFacts, caller: ClientConnection): string[] {
 
 function formatConcerns(facts: ServerFacts, caller: ClientConnection): string[] {
   const concerns = facts.health?.concerns((path) =>
-    mayFind(facts, path, caller) ? path.replaceAll(/\s/gu, " ") : "a node",
+    mayFind(facts, path, caller) ? path.replaceAll(/\s/gu, " ") : "a znode",
   );
   if (concerns === undefined) return [];
   return [

@@ -152,7 +152,7 @@ export class ServerFacts {
     return this.#whole().replica;
   }
 
-  /** The members in force. */
+  /** The active membership. */
   get members(): QuorumConfig {
     return this.#whole().ensemble.active;
   }
@@ -193,7 +193,7 @@ export class ServerFacts {
     return this.config.replicated && this.mode !== null && this.mode !== "read-only";
   }
 
-  /** The folders that hold snapshots and logs. */
+  /** The directories that hold snapshots and logs. */
   get folders(): { readonly data: string; readonly log: string } {
     const { dataDir, dataLogDir } = this.config;
     return { data: resolve(dataDir, "version-2"), log: resolve(dataLogDir, "version-2") };
@@ -216,7 +216,7 @@ export class ServerFacts {
     return [...this.replica.peer.learners()];
   }
 
-  /** Syncs of the log that took longer than `fsync.warningthresholdms`. */
+  /** Log fsyncs that took longer than `fsync.warningthresholdms`. */
   get slowSyncCount(): number {
     return this.#whole().storage.stats.slowSyncCount;
   }
@@ -242,7 +242,7 @@ export class ServerFacts {
   }
 
   #whole(): ServerParts {
-    if (this.#parts === undefined) throw new Error("Nothing is known while the disk is read");
+    if (this.#parts === undefined) throw new Error("The server is still loading its data");
     return this.#parts;
   }
 }

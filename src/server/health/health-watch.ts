@@ -1,9 +1,9 @@
-/** Keeps a history of a server's figures in memory, and evaluates it as the alerts do. */
+/** Keeps a history of a server's metrics in memory, and evaluates the alerts on it. */
 import type { Clock } from "../../base/index.ts";
 import { evaluateHealth, type Concern, type Vitals } from "../../health/index.ts";
 
 export interface VitalsSource {
-  /** Notes what lasts only for moments. It is called once a second, and must be cheap. */
+  /** Samples transient conditions. Called once a second, so it must be cheap. */
   note(): void;
   /** Measures the disks and the memory again, for the next readings. */
   measure(): Promise<void>;
@@ -14,12 +14,12 @@ const MINUTE_MS = 60_000;
 const HOUR = { stepMs: MINUTE_MS / 2, length: 122 };
 const DAY = { stepMs: 10 * MINUTE_MS, length: 146 };
 
-/** A warning lasts when it has been seen over this time, and until it is gone for as long. */
+/** A warning is sustained once seen for this long, and clears when absent for as long. */
 const WARNING_MS = 5 * MINUTE_MS;
-/** A fault lasts from its first moment, until it is gone for this time. */
+/** A fault is sustained immediately, and clears when absent for this long. */
 const FAULT_MS = MINUTE_MS;
 
-/** Strangers may ask often, so a reading is reused for a multiple of the time that it took. */
+/** Unauthenticated callers may poll often, so cache a reading for a multiple of its cost. */
 const REST_FACTOR = 20;
 const REST_MS_MAX = 2000;
 
@@ -71,7 +71,7 @@ export class HealthWatch {
     return concerns;
   }
 
-  /** Returns the conditions that last. They stay while a figure moves around its limit. */
+  /** Returns the sustained alerts, which do not flap while a metric hovers at its threshold. */
   lasting(): Lasting[] {
     this.concerns();
     return [...this.#seen.values()]

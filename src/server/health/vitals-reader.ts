@@ -1,4 +1,4 @@
-/** Reads the figures by which a server is evaluated, from the sources of its metrics. */
+/** Reads a server's health metrics. */
 import { getHeapStatistics } from "node:v8";
 import { nullLogger, type Clock, type Summary } from "../../base/index.ts";
 import { LIMITS, type Vitals } from "../../health/index.ts";
@@ -54,7 +54,7 @@ export class VitalsReader implements VitalsSource {
     const { clock, sources } = this.#options;
     const [gauges, machine, heap] = [sources.gauges(), this.#machine.last, getHeapStatistics()];
     const files = gauges.fileDescriptors;
-    // After its start, a server sets its history aside only because its tree differs.
+    // After startup, only divergence causes a quarantine.
     this.#repairs += Math.max(0, gauges.quarantineCount - this.#quarantines);
     this.#quarantines = gauges.quarantineCount;
     return {

@@ -22,12 +22,12 @@ export const accountRows: readonly MetricRow[] = [
   byRule(
     "delayed_requests_total",
     "delayedRequests",
-    "Requests that waited for their identity's rate",
+    "Requests delayed by a per-identity rate limit",
   ),
-  byRule("refused_watches_total", "refusedWatches", "Watches refused for their identity's limit"),
+  byRule("refused_watches_total", "refusedWatches", "Watches rejected by a per-identity limit"),
   byRule(
     "refused_sessions_total",
     "refusedSessions",
-    "New sessions refused for their identity's limit on connections",
+    "New sessions rejected by a per-identity connection limit",
   ),
 ];

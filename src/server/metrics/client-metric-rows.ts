@@ -3,15 +3,11 @@ import { ErrorCode } from "../../wire/index.ts";
 import { counter, detailed, gauge, summary, type MetricRow, type Reading } from "./metric-row.ts";
 
 export const clientRows: readonly MetricRow[] = [
-  gauge("avg_latency", "Mean latency of requests, in ms", (at) => at.gauges.latencyMeanMs),
-  gauge("max_latency", "Longest latency of a request, in ms", (at) => at.gauges.latencyMaxMs),
-  gauge("min_latency", "Shortest latency of a request, in ms", (at) => at.gauges.latencyMinMs),
-  detailed("readlatency", "Latency of requests that change nothing, in ms", (at) =>
-    at.counters.requestTimes.reads(),
-  ),
-  detailed("updatelatency", "Latency of requests that are replicated, in ms", (at) =>
-    at.counters.requestTimes.updates(),
-  ),
+  gauge("avg_latency", "Mean request latency, in ms", (at) => at.gauges.latencyMeanMs),
+  gauge("max_latency", "Maximum request latency, in ms", (at) => at.gauges.latencyMaxMs),
+  gauge("min_latency", "Minimum request latency, in ms", (at) => at.gauges.latencyMinMs),
+  detailed("readlatency", "Read latency, in ms", (at) => at.counters.requestTimes.reads()),
+  detailed("updatelatency", "Write latency, in ms", (at) => at.counters.requestTimes.updates()),
   gauge("packets_received", "Requests received", (at) => at.gauges.packetsReceived),
   gauge("packets_sent", "Replies and watch events sent", (at) => at.gauges.packetsSent),
   counter("bytes_received_count", "Bytes received from clients", (at) => at.counters.bytesReceived),
@@ -33,7 +29,7 @@ export const clientRows: readonly MetricRow[] = [
   ),
   gauge(
     "outstanding_requests",
-    "Requests of clients here without an answer yet",
+    "Client requests awaiting a response",
     (at) => at.gauges.outstandingRequests,
   ),
   counter("throttled_ops", "Requests answered with 'throttled'", (at) =>
@@ -41,39 +37,39 @@ export const clientRows: readonly MetricRow[] = [
   ),
   counter(
     "request_throttle_wait_count",
-    "Times that a connection was held back",
+    "Times that a connection was throttled",
     (at) => at.gauges.requestsHeld,
   ),
   counter(
     "large_requests_rejected",
-    "Requests refused for their size",
+    "Requests rejected by the large request throttle",
     (at) => at.gauges.largeRequestsRefused,
   ),
-  gauge("auth_failed_count", "Credentials refused", (at) => at.counters.authFailures),
-  gauge("num_alive_connections", "Connections of clients", (at) => at.gauges.connections),
+  gauge("auth_failed_count", "Authentication failures", (at) => at.counters.authFailures),
+  gauge("num_alive_connections", "Open client connections", (at) => at.gauges.connections),
   gauge(
     "non_mtls_local_conn_count",
-    "Connections without TLS that were accepted from this machine",
+    "Plaintext connections accepted from this machine",
     (at) => at.counters.plainLocalConnections,
   ),
   gauge(
     "non_mtls_remote_conn_count",
-    "Connections without TLS that were accepted from other machines",
+    "Plaintext connections accepted from other machines",
     (at) => at.counters.plainRemoteConnections,
   ),
   counter(
     "connection_request_count",
-    "Sessions asked for, new or earlier ones",
+    "Requests to create or resume a session",
     (at) => at.counters.connectionRequests,
   ),
   counter(
     "connection_revalidate_count",
-    "Earlier sessions asked for",
+    "Requests to resume a session",
     (at) => at.counters.connectionRevalidations,
   ),
   counter(
     "connection_rejected",
-    "Connections refused because there were too many, or too many at a time",
+    "Connections rejected by a connection limit or the throttle",
     (at) => at.counters.connectionsRejected + at.gauges.connectionsThrottled,
   ),
   counter(
@@ -83,7 +79,7 @@ export const clientRows: readonly MetricRow[] = [
   ),
   gauge(
     "connection_drop_probability",
-    "Chance of a new session to be dropped by the connection throttle, 0 to 1",
+    "Probability that the connection throttle drops a new session, 0 to 1",
     (at) => at.counters.connectionDropChance,
   ),
   summary(
@@ -98,17 +94,17 @@ export const clientRows: readonly MetricRow[] = [
   ),
   counter(
     "cnxn_closed_without_zk_server_running",
-    "Connections closed as nothing was served, or the client knew of more than this server",
+    "Connections closed because the server was not serving, or was behind the client's zxid",
     (at) => at.counters.connectionsNotServed,
   ),
   counter(
     "sessionless_connections_expired",
-    "Connections that asked for no session in time",
+    "Connections that timed out before requesting a session",
     (at) => at.counters.sessionlessExpired,
   ),
   counter(
     "stale_sessions_expired",
-    "Sessions that this server, leading, has expired",
+    "Sessions expired by this server as leader",
     (at) => at.counters.sessionsExpired,
   ),
   gauge("global_sessions", "Sessions of the ensemble", (at) => at.gauges.globalSessions),

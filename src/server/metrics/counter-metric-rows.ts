@@ -6,13 +6,13 @@ const PARENTS_MAX = 10;
 export const counterRows: readonly MetricRow[] = [
   gauge(
     "ensemble_child_counter_max",
-    "Most children that one node has had, of at most 2^31 - 1; 0 below 2^24",
+    "Highest sequence counter of any znode (limit 2^31 - 1); 0 below 2^24",
     (at) => at.gauges.busyParents[0]?.counter ?? 0,
   ),
   {
     type: "gauge",
     name: "ensemble_child_counter",
-    help: "That number for each of the ten highest nodes from 2^24 on; only with Prometheus",
+    help: "The ten highest sequence counters of 2^24 or more; only with Prometheus",
     label: "path",
     // Only the Prometheus provider has `machine`. In `mntr`, a path is a part of the name.
     readAll: ({ gauges, machine }) =>

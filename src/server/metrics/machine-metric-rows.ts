@@ -10,10 +10,10 @@ function byFolder(name: string, help: string, figure: "freeBytes" | "sizeBytes")
 export const machineRows: readonly MetricRow[] = [
   byFolder(
     "ensemble_disk_free_bytes",
-    "Free space on the disk of the data or the log; only with Prometheus",
+    "Free space on the data or log disk; only with Prometheus",
     "freeBytes",
   ),
-  byFolder("ensemble_disk_size_bytes", "Size of that disk; only with Prometheus", "sizeBytes"),
+  byFolder("ensemble_disk_size_bytes", "Disk size; only with Prometheus", "sizeBytes"),
   gauge(
     "ensemble_memory_limit_bytes",
     "Memory of the container, or else of the machine; only with Prometheus",

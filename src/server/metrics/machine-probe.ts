@@ -8,7 +8,7 @@ import type { Logger } from "../../base/index.ts";
 import { readMemory } from "../host/read-memory.ts";
 import type { DiskSources, MachineGauges } from "./server-gauges.ts";
 
-/** After this time a scrape takes the values of the reading before. */
+/** After this timeout, a scrape uses the previous reading. */
 const PATIENCE_MS = 1000;
 
 export class MachineProbe {
@@ -44,7 +44,7 @@ export class MachineProbe {
       }
       await this.#sources.recount();
     } catch (error) {
-      this.#logger.debug("A disk cannot be measured", { error });
+      this.#logger.debug("Failed to read disk usage", { error });
     }
     this.#last = { disks, memoryLimitBytes: (await readMemory()).limitBytes };
   }

@@ -15,7 +15,7 @@ export interface Reading {
   readonly machine?: MachineGauges | undefined;
   readonly syncMs: Summary;
   readonly snapshotMs: Summary;
-  /** The totals of summaries before their last reset, by `seriesOf`. Prometheus's must go on. */
+  /** Summary totals before the last reset, by `seriesOf`. Prometheus totals must not decrease. */
   readonly carried?: ReadonlyMap<string, number> | undefined;
 }
 

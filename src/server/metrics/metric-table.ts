@@ -22,8 +22,8 @@ import { safetyRows } from "./safety-metric-rows.ts";
 import { tlsRows } from "./tls-metric-rows.ts";
 
 const stateRows: readonly MetricRow[] = [
-  gauge("znode_count", "Nodes; the root counts twice", (at) => at.gauges.nodes),
-  gauge("ephemerals_count", "Ephemeral nodes", (at) => at.gauges.ephemerals),
+  gauge("znode_count", "Znodes; the root counts twice", (at) => at.gauges.nodes),
+  gauge("ephemerals_count", "Ephemeral znodes", (at) => at.gauges.ephemerals),
   gauge("approximate_data_size", "Bytes of all paths and data", (at) => at.gauges.dataBytes),
   gauge("watch_count", "Watches on this server", (at) => at.gauges.watches),
   counter("watch_bytes", "Bytes of watch events sent", (at) => at.counters.watchBytes),
@@ -41,39 +41,35 @@ const stateRows: readonly MetricRow[] = [
   ),
   counter(
     "digest_mismatches_count",
-    "Transactions after which the tree's digest was wrong",
+    "Transactions with a digest mismatch",
     (at) => at.counters.digestMismatches,
   ),
-  summary("fsynctime", "Writes of the log with their syncs, in ms", (at) => at.syncMs),
-  summary("snapshottime", "Writing a snapshot, in ms", (at) => at.snapshotMs),
+  summary("fsynctime", "Transaction log write and fsync latency, in ms", (at) => at.syncMs),
+  summary("snapshottime", "Snapshot duration, in ms", (at) => at.snapshotMs),
   counter("snapshot_error_count", "Snapshots that failed", (at) => at.counters.snapshotErrors),
   counter(
     "snapshot_rate_limited_count",
-    "Snapshots refused because they were asked for too soon",
+    "Snapshot requests rejected by the rate limit",
     (at) => at.counters.snapshotsTooSoon,
   ),
-  summary(
-    "dbinittime",
-    "Loading the state from disk at the start, in ms",
-    (at) => at.counters.loadMs,
-  ),
+  summary("dbinittime", "Time to load data at startup, in ms", (at) => at.counters.loadMs),
   summary(
     "startup_txns_loaded",
-    "Transactions replayed from the log at the start",
+    "Transactions replayed at startup",
     (at) => at.counters.loadedTxns,
   ),
   gauge("local_sessions", "Sessions that only this server knows", (at) => at.gauges.localSessions),
   gauge(
     "open_file_descriptor_count",
-    "Open files and sockets, on Linux",
+    "Open file descriptors, on Linux",
     (at) => at.gauges.fileDescriptors?.open ?? null,
   ),
   gauge(
     "max_file_descriptor_count",
-    "Files and sockets that may be open, on Linux",
+    "File descriptor limit, on Linux",
     (at) => at.gauges.fileDescriptors?.max ?? null,
   ),
-  gauge("uptime", "Since the start of the server, in ms", (at) => at.gauges.uptimeMs),
+  gauge("uptime", "Server uptime, in ms", (at) => at.gauges.uptimeMs),
 ];
 
 const quorumRows: readonly MetricRow[] = [
@@ -90,7 +86,7 @@ const quorumRows: readonly MetricRow[] = [
   ),
   gauge(
     "synced_non_voting_followers",
-    "Those of them without a vote, because they are being added",
+    "Synced followers that are being added and cannot vote yet",
     (at) => at.gauges.leader?.nonVotingFollowers ?? null,
   ),
   gauge(
@@ -100,12 +96,12 @@ const quorumRows: readonly MetricRow[] = [
   ),
   gauge(
     "pending_syncs",
-    "Syncs that wait for a commit, at the leader",
+    "Sync requests waiting for a commit on the leader",
     (at) => at.gauges.leader?.pendingSyncs ?? null,
   ),
   gauge(
     "leader_uptime",
-    "Since this leader's quorum was in sync, in ms",
+    "Time since this leader established its quorum, in ms",
     (at) => at.gauges.leader?.uptimeMs ?? null,
   ),
   gauge("last_proposal_size", "Bytes of the last proposal, -1 before the first", (at) =>
@@ -133,52 +129,48 @@ const quorumRows: readonly MetricRow[] = [
   counter("snap_count", "Learners synchronised by a snapshot", (at) => at.counters.snapshotsSent),
   counter(
     "revalidate_count",
-    "Sessions that learners had confirmed by this leader",
+    "Session revalidations that learners requested from this leader",
     (at) => at.counters.revalidations,
   ),
   detailed(
     "quorum_ack_latency",
-    "From a proposal to its commit at the leader, in ms",
+    "Latency from proposal to commit on the leader, in ms",
     (at) => at.counters.quorumAckMs,
   ),
   detailed(
     "propagation_latency",
-    "From a request at the leader to its application here, by both clocks, in ms",
+    "Latency from a request on the leader to applying it here, including clock skew, in ms",
     (at) => at.counters.propagationMs,
   ),
   summary(
     "prep_process_time",
-    "Making a transaction of a request, in ms",
+    "Time to prepare a transaction, in ms",
     (at) => at.counters.prepareMs,
   ),
   counter(
     "looking_count",
-    "Times that this server looked for a leader",
+    "Leader elections that this server entered",
     (at) => at.counters.roles.lookingCount,
   ),
-  summary(
-    "election_time",
-    "From looking for a leader to a decision, in ms",
-    (at) => at.counters.roles.electionMs,
-  ),
+  summary("election_time", "Leader election duration, in ms", (at) => at.counters.roles.electionMs),
   summary(
     "follower_sync_time",
-    "From a decision to serving as a follower, in ms",
+    "Time from election to serving as a follower, in ms",
     (at) => at.counters.roles.followerSyncMs,
   ),
   summary(
     "observer_sync_time",
-    "From a decision to serving as an observer, in ms",
+    "Time from election to serving as an observer, in ms",
     (at) => at.counters.roles.observerSyncMs,
   ),
   summary(
     "unavailable_time",
-    "Times without service, in ms",
+    "Periods of unavailability, in ms",
     (at) => at.counters.roles.unavailableMs,
   ),
   summary(
     "leader_unavailable_time",
-    "Times without service that ended in leading, in ms",
+    "Periods of unavailability before becoming leader, in ms",
     (at) => at.counters.roles.leaderUnavailableMs,
   ),
 ];
@@ -200,14 +192,14 @@ function quotaGauge(
 
 /** Metrics of quotas, by the first component of the path. */
 const quotaRows: readonly LabelledRow[] = [
-  quotaGauge("quota_count_limit_per_namespace", "Nodes that a quota allows", "countLimit"),
-  quotaGauge("quota_bytes_limit_per_namespace", "Bytes that a quota allows", "bytesLimit"),
-  quotaGauge("quota_count_usage_per_namespace", "Nodes that count for a quota", "countUsage"),
-  quotaGauge("quota_bytes_usage_per_namespace", "Bytes that count for a quota", "bytesUsage"),
+  quotaGauge("quota_count_limit_per_namespace", "Quota limit, in znodes", "countLimit"),
+  quotaGauge("quota_bytes_limit_per_namespace", "Quota limit, in bytes", "bytesLimit"),
+  quotaGauge("quota_count_usage_per_namespace", "Quota usage, in znodes", "countUsage"),
+  quotaGauge("quota_bytes_usage_per_namespace", "Quota usage, in bytes", "bytesUsage"),
   {
     type: "counter",
     name: "quota_exceeded_error_per_namespace",
-    help: "Requests refused for a quota, by the leader",
+    help: "Requests that the leader rejected for exceeding a quota",
     label: "key",
     readAll: ({ gauges }: Reading) => gauges.quotaRefusals,
   },
@@ -216,7 +208,7 @@ const quotaRows: readonly LabelledRow[] = [
 const requestErrors: LabelledRow = {
   type: "counter",
   name: "ensemble_request_errors_total",
-  help: "Replies with an error, by its name",
+  help: "Error responses, by error code",
   label: "code",
   readAll: (at) => Array.from(at.counters.errors, ([code, count]) => [errorCodeName(code), count]),
 };
@@ -224,7 +216,7 @@ const requestErrors: LabelledRow = {
 const peerOddities: LabelledRow = {
   type: "counter",
   name: "ensemble_peer_oddities_total",
-  help: "Odd servers and votes at the ports between servers, by what is odd",
+  help: "Anomalous peers and votes on the quorum and election ports, by kind",
   label: "oddity",
   readAll: (at) => at.counters.peerOddities,
 };
@@ -240,7 +232,7 @@ const requestDurations: HistogramRow = {
 const syncDurations: HistogramRow = {
   type: "histogram",
   name: "ensemble_fsync_duration_seconds",
-  help: "Writes of the log with their syncs, in seconds",
+  help: "Transaction log write and fsync latency, in seconds",
   label: null,
   readAll: (at) => [["", at.syncMs]],
 };
@@ -255,33 +247,33 @@ const ownRows: readonly MetricRow[] = [
   ),
   gauge(
     "ensemble_quorum_port_missing",
-    "1 while the server cannot have its quorum port, and so does not stand for election",
+    "1 while the server cannot bind its quorum port, and so does not stand for election",
     (at) => Number(at.gauges.isQuorumPortMissing),
   ),
   gauge("ensemble_disk_full", "1 while the disk is full, and nothing can be acknowledged", (at) =>
     Number(at.gauges.isDiskFull),
   ),
-  gauge("ensemble_disk_stalled", "1 while one sync of the disk has taken too long", (at) =>
+  gauge("ensemble_disk_stalled", "1 while an fsync exceeds the stall limit", (at) =>
     Number(at.gauges.isDiskStalled),
   ),
   gauge(
     "ensemble_resyncing_after_damage",
-    "1 while the server has no vote because its history was damaged and moved aside",
+    "1 while the server cannot vote because its corrupt history was quarantined",
     (at) => Number(at.gauges.isQuarantined),
   ),
   gauge(
     "ensemble_quarantined_histories",
-    "Damaged histories that were moved aside and are still on the disk",
+    "Quarantined corrupt histories that are still on disk",
     (at) => at.gauges.quarantineCount,
   ),
   counter(
     "ensemble_deleted_files_total",
-    "Files that the next start needs, and that were deleted or replaced",
+    "Files required for startup that were deleted or replaced",
     (at) => at.gauges.deletedFiles,
   ),
   gauge(
     "ensemble_missing_files",
-    "Such files that the server could not write again yet",
+    "Files required for startup that are still missing",
     (at) => at.gauges.missingFiles,
   ),
   {
@@ -293,22 +285,22 @@ const ownRows: readonly MetricRow[] = [
   },
   gauge(
     "ensemble_log_pending_bytes",
-    "Bytes of transactions that wait for the disk",
+    "Transaction bytes waiting for fsync",
     (at) => at.gauges.logPendingBytes,
   ),
   counter(
     "ensemble_log_diffs_total",
-    "Learners synchronised by transactions of the log",
+    "Learners synchronised from the transaction log",
     (at) => at.counters.logDiffsSent,
   ),
   counter(
     "ensemble_learners_overfull_total",
-    "Learners dropped because they took too little of what they were sent",
+    "Learners dropped because their send queue overflowed",
     (at) => at.counters.overfullLearners,
   ),
   counter(
     "ensemble_learners_silent_total",
-    "Learners dropped because they said nothing",
+    "Learners dropped because they timed out",
     (at) => at.counters.silentLearners,
   ),
   counter(
@@ -318,7 +310,7 @@ const ownRows: readonly MetricRow[] = [
   ),
   counter(
     "ensemble_large_requests_total",
-    "Requests refused for their length, as above jute.maxbuffer",
+    "Requests rejected for exceeding a size limit, such as jute.maxbuffer",
     (at) => at.gauges.longRequests,
   ),
   counter("ensemble_watch_events_total", "Watch events sent", (at) => at.counters.watchEvents),

@@ -70,7 +70,7 @@ export class MetricsEndpoint {
           response.writeHead(200, { "content-type": contentType }).end(text);
         },
         (error: unknown) => {
-          logger.error("Metrics cannot be read", { error });
+          logger.error("Failed to collect metrics", { error });
           response.writeHead(500).end();
         },
       );

@@ -1,4 +1,4 @@
-/** Metrics of the load by the first name of a path. */
+/** Load metrics by top-level znode. */
 import type { MetricRow, SummarySetRow } from "./metric-row.ts";
 
 function byNamespace(name: string, kind: "reads" | "writes", help: string): SummarySetRow {
@@ -10,6 +10,6 @@ function byNamespace(name: string, kind: "reads" | "writes", help: string): Summ
 }
 
 export const namespaceRows: readonly MetricRow[] = [
-  byNamespace("read_per_namespace", "reads", "Bytes of the reads that this server has answered"),
-  byNamespace("write_per_namespace", "writes", "Bytes of the ensemble's changes of nodes"),
+  byNamespace("read_per_namespace", "reads", "Bytes read from this server, by top-level znode"),
+  byNamespace("write_per_namespace", "writes", "Bytes written to the ensemble, by top-level znode"),
 ];

@@ -75,11 +75,11 @@ export interface ServerGauges {
   /** Null on a server without TLS. */
   readonly tls: TlsGauges | null;
   readonly isDiskFull: boolean;
-  /** Whether one sync has taken too long, and is still under way. */
+  /** Whether the current fsync exceeds the stall limit. */
   readonly isDiskStalled: boolean;
-  /** Whether a damaged history was moved aside, and no leader has sent a new history yet. */
+  /** Whether corrupt history was quarantined, and the server has not resynced yet. */
   readonly isQuarantined: boolean;
-  /** Damaged histories that were moved aside and are still on the disk. */
+  /** Quarantined histories that are still on disk. */
   readonly quarantineCount: number;
   /** Files that the next start needs: those found deleted since the start, and those still gone. */
   readonly deletedFiles: number;
@@ -104,9 +104,9 @@ export interface MachineGauges {
 
 /** The sources of metrics that must ask a disk. */
 export interface DiskSources {
-  /** The paths of the server's folders, by the value of the label `folder`. */
+  /** The paths of the server's directories, by the value of the label `folder`. */
   readonly folders: ReadonlyMap<string, string>;
-  /** Updates `quarantineCount`, which falls when somebody removes a folder. */
+  /** Updates `quarantineCount`, which falls when somebody removes a directory. */
   recount(): Promise<void>;
 }
 

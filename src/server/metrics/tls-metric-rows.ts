@@ -23,17 +23,17 @@ export const tlsRows: readonly MetricRow[] = [
   ),
   byUse(
     "ensemble_tls_files_refused",
-    "1 while changed certificates cannot be used, and the ones before stay",
+    "1 while a certificate reload has failed, and the previous certificates remain in use",
     (one) => Number(one.isRefused),
   ),
   gauge(
     "ensemble_tls_plain_links",
-    "Links with other servers that have no TLS yet",
+    "Plaintext peer connections",
     (at) => at.gauges.tls?.peers?.plainLinks ?? null,
   ),
   counter(
     "ensemble_tls_peers_refused_total",
-    "Connections of servers refused for their handshake or certificate",
+    "Peer connections rejected because of their handshake or certificate",
     (at) => at.gauges.tls?.peers?.refused ?? null,
   ),
 ];

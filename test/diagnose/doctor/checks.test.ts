@@ -71,18 +71,18 @@ function findingsOf(facts: Facts, check: string): string[] {
 /** For each check: a broken set-up, and the pattern of its only finding. */
 const broken: Record<string, readonly (readonly [Facts, RegExp])[]> = {
   service: [
-    [running({ 1: { state: dead } }), /^error zk1: Does not answer: refused/u],
+    [running({ 1: { state: dead } }), /^error zk1: Not responding: refused/u],
     [
       running({ 2: { state: answers({ causes: [{ code: "disk-full", message: "Full" }] }) } }),
-      /^error zk2: Is not ready: Full/u,
+      /^error zk2: Not ready: Full/u,
     ],
-    [beforeStart({ damage: "log.1 is bad" }), /^error zoo.cfg: .* is damaged: log.1 is bad/u],
+    [beforeStart({ damage: "log.1 is bad" }), /^error zoo.cfg: .* is corrupt: log.1 is bad/u],
     [beforeStart({ refusal: "zoo.cfg:3: bad" }), /^error zoo.cfg: .* not start: zoo.cfg:3: bad/u],
   ],
   voters: [
     [beforeStart({ members: null }), /^warning zoo.cfg: There is one voter/u],
     [listed(["a", "b"]), /There are 2 voters/u],
-    [listed(["a", "b", "c", "d"]), /4 voters survive no more failures than 3/u],
+    [listed(["a", "b", "c", "d"]), /4 voters tolerate no more failures than 3/u],
     [listed(["a", "b", "a"]), /loss of host a .*: it has servers 1, 3/u],
     [listed(["127.0.0.1", "127.0.0.2", "localhost"]), /loss of host localhost/u],
     [seen(3, { addresses: ["10.0.0.1"] }), /^warning zk2: The loss of host 10.0.0.1 /u],
@@ -91,10 +91,13 @@ const broken: Record<string, readonly (readonly [Facts, RegExp])[]> = {
     [placed("zone", "a", "b", "b"), /loss of zone b .* servers 2, 3/u],
   ],
   "disk-fills": [
-    [lines({ "autopurge.purgeInterval": "0" }), /^error zk2: Purging is off.*data is full in 9 d/u],
+    [
+      lines({ "autopurge.purgeInterval": "0" }),
+      /^error zk2: Purging is off.*data fills up in 9 d/u,
+    ],
     [folder({ space: { totalBytes: 1e9, freeBytes: 1.5e8 } }), /^error zk2: .* log need 167 MB/u],
     [folder({ space: { totalBytes: 2e10, freeBytes: 1e9 } }), /^warning zk2: .* 1 GB free, of 20/u],
-    [folder({ history: growing }), /^warning zk2: The snapshots grow: .* full in 9 d/u],
+    [folder({ history: growing }), /^warning zk2: Snapshots are growing: .* fills up in 9 d/u],
   ],
   "data-in-tmp": [
     [folder({ path: "/tmp/zookeeper" }), /^error zk2: dataDir \/tmp\/zookeeper is in \/tmp/u],
@@ -103,21 +106,24 @@ const broken: Record<string, readonly (readonly [Facts, RegExp])[]> = {
       /^warning zk2/u,
     ],
     [mounted("tmpfs"), /is in memory \(tmpfs\)/u],
-    [mounted("overlay"), /a container's own files/u],
+    [mounted("overlay"), /the container's writable layer/u],
     [mounted("ext4", "/pods/1/volumes/kubernetes.io~empty-dir/data"), /an emptyDir/u],
-    [running({ 2: { placement: { isVolumeEphemeral: true } } }), /^error zk2: .* no persistent/u],
+    [
+      running({ 2: { placement: { isVolumeEphemeral: true } } }),
+      /^error zk2: .* not on a persistent/u,
+    ],
     [
       running({ 2: { host: unknown, folders: [{ key: "dataLogDir", path: "/var/tmp/log" }] } }),
       /^error zk2: dataLogDir \/var\/tmp\/log is in \/var\/tmp/u,
     ],
   ],
   "disk-slow": [
-    [syncs(100, 5, 200, 140), /^warning zk2: .* hundred takes 140 ms \(12 ms on the fastest/u],
+    [syncs(100, 5, 200, 140), /^warning zk2: p99 fsync latency is 140 ms \(12 ms on the fastest/u],
     [syncs(100, 5, 900, 501), /^error zk2/u],
-    [syncs(5000, 25, 90, null), /^warning zk2: The average sync of the log takes 25 ms/u],
-    [syncs(5000, 2, 3900, null), /^warning zk2: The slowest sync of the log took 3.9 s/u],
-    [syncs(20, 80, 90, 90), /^warning zk2: The average sync of the log takes 80 ms/u],
-    [syncs(2, 3000, 3100, 3100), /^error zk2: The average/u],
+    [syncs(5000, 25, 90, null), /^warning zk2: Mean fsync latency is 25 ms/u],
+    [syncs(5000, 2, 3900, null), /^warning zk2: The slowest fsync took 3.9 s/u],
+    [syncs(20, 80, 90, 90), /^warning zk2: Mean fsync latency is 80 ms/u],
+    [syncs(2, 3000, 3100, 3100), /^error zk2: Mean fsync/u],
   ],
   "unsafe-settings": [
     [lines({ forceSync: "no" }), /^error zk2: forceSync=no/u],
@@ -144,11 +150,14 @@ const broken: Record<string, readonly (readonly [Facts, RegExp])[]> = {
           { 3: { addresses: ["127.0.0.1"], ports: portsWith("refused", "refused") } },
         ),
       }),
-      /myid is 1, but another process has the ports .* those of server 3 .* free. .* cannot tell/u,
+      /myid is 1, but another process holds that id's ports, .* those of server 3 .* free. .* cannot tell/u,
     ],
     [beforeStart({ id: null, idProblem: "myid: expected a file" }), /^error zoo.cfg: myid: exp/u],
     [beforeStart({ id: 2 }), /myid is 2, but this machine has the address of server 1/u],
-    [running({ 2: { id: 7 } }), /^error zk2: Its id is 7, but its list has only servers 1, 2, 3/u],
+    [
+      running({ 2: { id: 7 } }),
+      /^error zk2: Its id is 7, but its member list has only servers 1, 2, 3/u,
+    ],
     [running({ 2: { id: 1, host: unknown } }), /^error zk2: myid is 1, but .* the id of zk1/u],
     [
       running({ 2: { id: 1, host: hostWith(1, { addresses: ["10.0.0.2"] }) } }),
@@ -174,7 +183,10 @@ const broken: Record<string, readonly (readonly [Facts, RegExp])[]> = {
     [running({ 1: { state: answers({ mode: "standalone" }) } }), /^error zk1,zk3: .* different e/u],
     [running({ 2: { state: answers({ ensembleId: "two" }) } }), /^error zk1,zk2: .* different e/u],
     [running({ 2: { isForeign: true } }), /^error zk1,zk2: .* different ensembles/u],
-    [{ ...running(), file: listed(["zk1", "zk2"]).file }, /^error zoo.cfg: Its list differs/u],
+    [
+      { ...running(), file: listed(["zk1", "zk2"]).file },
+      /^error zoo.cfg: Its member list differs/u,
+    ],
   ],
   ports: [
     [
@@ -192,18 +204,18 @@ const broken: Record<string, readonly (readonly [Facts, RegExp])[]> = {
   ],
   "too-large": [
     [lines({}, { "jute.maxbuffer": "4000000" }), /^error zk1,zk3: .* 1048575 here, but 4000000/u],
-    [node("data", 900_000), /^warning : The data of \/big has 900 kB, 85 % of jute.maxbuffer/u],
-    [node("children", 2e6), /^error : The list of 50,000 children of \/big has 2 MB/u],
+    [node("data", 900_000), /^warning : The data of \/big is 900 kB, 85 % of jute.maxbuffer/u],
+    [node("children", 2e6), /^error : The list of 50,000 children of \/big is 2 MB/u],
   ],
   counters: [
     [running({}, busy(2 ** 30)), /^warning : \/log has used 50 % .* After 1,073,741,823 more/u],
-    [running({ 2: busy(2 ** 31 - 1) }), /^error : \/log has used all numbers/u],
+    [running({ 2: busy(2 ** 31 - 1) }), /^error : \/log has exhausted its sequence numbers/u],
   ],
   connections: [
     [clients("10.0.1.7", 48), /^warning zk2: 10.0.1.7 has 48 of 60 connections/u],
-    [clients("10.0.1.7", 60), /^error zk2: .* new connections are refused/u],
+    [clients("10.0.1.7", 60), /^error zk2: .* new connections are rejected/u],
     [lines({ maxCnxns: "50" }), /^warning zk2: Clients have 47 of 50/u],
-    [running({ 2: { openFiles: { open: 900, max: 1024 } } }), /900 of 1024 allowed files/u],
+    [running({ 2: { openFiles: { open: 900, max: 1024 } } }), /900 of 1024 file descriptors/u],
   ],
   memory: [
     [beforeStart({ host: swap(5e8, 0) }), /^warning zoo.cfg: The machine has 500 MB in swap/u],
@@ -211,7 +223,7 @@ const broken: Record<string, readonly (readonly [Facts, RegExp])[]> = {
     [beforeStart({ javaHeapBytes: 8e9 }), /heap may grow to 8 GB, but there is only 4 GB/u],
     [running({ 2: { placement: { memoryLimitBytes: 1e9 } } }), /^warning zk2: The heap may grow/u],
     [running({ 2: { residentBytes: 3.8e9 } }), /uses 3.8 GB of 4 GB/u],
-    [running({ 2: { pauseMs: 2500 } }), /^warning zk2: The process stood still for 2.5 s/u],
+    [running({ 2: { pauseMs: 2500 } }), /^warning zk2: The process paused for 2.5 s/u],
   ],
   clocks: [
     [running({ 2: offset(5305) }), /^warning zk2: The clock is 5 s ahead of that of zk3/u],
@@ -220,15 +232,18 @@ const broken: Record<string, readonly (readonly [Facts, RegExp])[]> = {
     [running({ 2: { clockJumpMs: -4000 } }), /^warning zk2: The clock has jumped back by 4 s/u],
   ],
   "open-door": [
-    [onInternet(), /^error zk2: Everybody may change the root .* public address 203.0.113.9/u],
+    [onInternet(), /^error zk2: The root znode is world-writable, .* public address 203.0.113.9/u],
     [onInternet({ "enforce.auth.enabled": "true", "enforce.auth.schemes": "digest" }), /^error/u],
-    [clients("2001:db8::7", 1), /^error zk2: .* client has come from the public address/u],
+    [clients("2001:db8::7", 1), /^error zk2: .* client connected from the public address/u],
     [beforeStart({ host: hostWith(1, { addresses: ["203.0.113.9"] }) }), /^error zoo.cfg/u],
     [lines(SUPER), /^warning zk2: superDigest is set, and clients may connect without TLS/u],
   ],
   monitoring: [
-    [running({ 2: { refusedWords: ["ruok", "mntr"] } }), /^warning zk2: .* to ruok, mntr$/u],
-    [beforeStart({ settings: settingsWith({ "4lw.commands.whitelist": "ruok" }) }), /to mntr$/u],
+    [running({ 2: { refusedWords: ["ruok", "mntr"] } }), /^warning zk2: .* disabled: ruok, mntr$/u],
+    [
+      beforeStart({ settings: settingsWith({ "4lw.commands.whitelist": "ruok" }) }),
+      /disabled: mntr$/u,
+    ],
     [lines({ "metricsProvider.className": "a.NullMetricsProvider" }), /Metrics are off/u],
     [
       lines({ "metricsProvider.className": PROMETHEUS, "metricsProvider.httpHost": "127.0.0.1" }),
@@ -239,34 +254,31 @@ const broken: Record<string, readonly (readonly [Facts, RegExp])[]> = {
         all: { settings: settingsWith({ "metricsProvider.className": PROMETHEUS }) },
         2: { closedMetricsPort: 7000 },
       }),
-      /^warning zk2: The port for Prometheus, 7000, accepts no connection/u,
+      /^warning zk2: The Prometheus port 7000 is unreachable/u,
     ],
   ],
   systems: [
-    [
-      hosting("HBase"),
-      /^warning zk1,zk2,zk3: HBase \(\/app\) .* 90 s by default, but .* most 40 s/u,
-    ],
+    [hosting("HBase"), /^warning zk1,zk2,zk3: HBase \(\/app\) .* 90 s by default, but gets 40 s/u],
     [hosting("HBase", { 1: granted(40_000) }), /^warning zk1,zk2,zk3: HBase .* 90 s by default/u],
     [hosting("HBase", { all: atMost(90_000), 2: atMost(89_999) }), /^warning zk2: HBase/u],
     [
       hosting("Patroni", { 1: { ...granted(60_000), ...atMost(90_000) } }),
-      /^warning zk2,zk3: Patroni .* of 60 s, but gets at most 40 s. .* may be promoted/u,
+      /^warning zk2,zk3: Patroni .* of 60 s, but gets 40 s. .* may be promoted/u,
     ],
     ...Object.entries({
       ...{ Solr: 30, HDFS: 10, YARN: 10, Kafka: 18, BookKeeper: 10, Flink: 60, Spark: 60 },
       ...{ ClickHouse: 30, Patroni: 30, Dubbo: 60 },
     }).map(([name, seconds]): [Facts, RegExp] => [
       hosting(name, { all: atMost(seconds * 1000), 2: atMost(8000) }),
-      new RegExp(`^warning zk2: ${name} .* of ${seconds} s by default, but gets at most 8 s`, "u"),
+      new RegExp(`^warning zk2: ${name} .* of ${seconds} s by default, but gets 8 s`, "u"),
     ]),
     [
       hosting("Solr", { 2: { refusedWords: ["mntr", "conf", "stat"] } }),
-      /^warning zk2: Solr .* to mntr, conf, which/u,
+      /^warning zk2: Solr .* cannot run mntr, conf, which/u,
     ],
     [
       hosting("HBase", { all: atMost(90_000), 3: { refusedWords: ["conf", "stat"] } }),
-      /^warning zk3: HBase .* no answer to stat, which zk_dump needs/u,
+      /^warning zk3: HBase .* cannot run stat, which zk_dump needs/u,
     ],
     [hosting("Pulsar"), /^warning zk1,zk2,zk3: Pulsar .* of 10485760, but it is 1048575/u],
   ],
@@ -348,7 +360,7 @@ test.each([
   const { checks } = evaluate(facts, ["ids", "ports"]);
   expect(checks.flatMap(({ findings }) => findings.map((one) => one.cure))).toEqual([
     expect.stringMatching(/Compare myid .* restart only the one that differs$/u),
-    ...takenPorts.map(() => "Two servers seem to have one id: see the check ids"),
+    ...takenPorts.map(() => "Two servers seem to have the same id: see the ids check"),
   ]);
 });
 
@@ -364,7 +376,7 @@ test.each([
   ["an unknown limit", hosting("Kafka", { 2: { sessionTimeoutMaxMs: unknown } }), "not known"],
   ["unknown words", hosting("Solr", { 2: { refusedWords: unknown } }), "not known"],
   ["an unknown jute.maxbuffer", hosting("Pulsar", { all: { settings: unknown } }), "not known"],
-  ["a timeout that may be cut", hosting("Patroni", { 2: granted(40_000) }), "more is unknown"],
+  ["a timeout that may be cut", hosting("Patroni", { 2: granted(40_000) }), "requested more"],
 ])("systems does not pass with %s", (_, facts, reason) => {
   expect(evaluate(facts).checks.at(-1)).toMatchObject({
     status: "notChecked",

@@ -32,7 +32,7 @@ test("errors come before warnings, and equal findings and causes appear once", (
         forceSync=no: a power cut loses writes that were acknowledged.
         Fix: Remove forceSync, and restart the server. → ensemble docs tools/doctor#unsafe-settings
     ! warning  monitoring  zk1, zk2, zk3
-        Health checks and collectors get no answer to mntr.
+        Four-letter words needed for monitoring are disabled: mntr.
         Fix: Add mntr to 4lw.commands.whitelist. → ensemble docs tools/doctor#monitoring
     - not checked  disk-slow, connections
         zk1, zk2, zk3: the word 'mntr' is not allowed.
@@ -46,18 +46,18 @@ test("a lost quorum is the first line, whatever checks are chosen", () => {
   const lines = textOf(facts, false, ["clocks"]);
   expect(lines.slice(0, 2)).toEqual([
     "✗ error  service  the ensemble",
-    "    The ensemble does not serve: it has no leader, and 1 of 3 servers answers.",
+    "    The ensemble is not serving: it has no leader, and 1 of 3 servers responded.",
   ]);
   expect(lines.at(-1)).toMatch(/^DOWN: 4 errors.* 16 skipped/u);
   expect(textOf(running({ all: dead }))[1]).toBe(
-    "    The ensemble does not serve: no server answers.",
+    "    The ensemble is not serving: no server responds.",
   );
 });
 
 test("servers that hang up on the doctor are not reported as down", () => {
   const facts = running({ all: { state: { kind: "silent", code: "closed", message: "closed" } } });
   const lines = textOf(facts);
-  expect(lines[1]).toContain("cannot be judged from here");
+  expect(lines[1]).toContain("cannot be checked from here");
   expect(lines[2]).toContain("maxClientCnxns");
   expect(lines.at(-1)).toMatch(/^UNKNOWN: /u);
   expect(exitCodeOfReport(evaluate(facts), {}, true)).toBe(1);

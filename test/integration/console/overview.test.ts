@@ -99,7 +99,7 @@ describeInBrowser("the overview", () => {
       expect(measured(first?.values)).toBeGreaterThanOrEqual(2);
     }
     const page = await openPage(site, "/");
-    await expectText(region(page, "State"), /Well\s+The ensemble serves: 3 of 3 voters/u);
+    await expectText(region(page, "State"), /Well\s+The ensemble is serving: 3 of 3 voters/u);
     await expectText(
       row(page, await ensemble.whenLed()),
       /leader\s+well\s+0\s+[\d.]+ m?s\s+1\s+3\./u,
@@ -225,9 +225,9 @@ describeInBrowser("the overview", () => {
     };
     await expect.poll(starts, patient).toHaveLength(2);
     await ensemble.kill([killed, leader]);
-    await expectText(state, /Down.*it has no leader, and 1 of 3 servers answers/su);
+    await expectText(state, /Down.*it has no leader, and 1 of 3 servers responded/su);
     await ensemble.kill(rest.filter((id) => id !== leader));
-    await expectText(state, /Down.*no server answers/su);
+    await expectText(state, /Down.*no server responds/su);
     const last = await view();
     expect((await site.call("checks", {})).state).toBe("down");
     expect(await site.call("load", {})).toMatchObject({ serving: 0, paths: [] });

@@ -22,7 +22,7 @@ afterAll(() => site[Symbol.asyncDispose]());
 
 test("no tool warns of the page's settings, or of the archiver", async () => {
   const status = await zk1.must(`ensemble status -s ${SERVERS} --archiver 127.0.0.1:8090`);
-  expect(status).toMatch(/^WELL.*1 may fail\n.*Next: nothing to do\n$/su);
+  expect(status).toMatch(/^WELL.*tolerates 1 failure\n.*Next: nothing to do\n$/su);
   // The data of these machines is in memory. There, a slow sync only shows a busy processor.
   expect(await zk1.must("ensemble doctor zoo.cfg --skip data-in-tmp,disk-slow")).toMatch(
     /^0 errors, 0 warnings/mu,

@@ -142,7 +142,7 @@ const incidents: Record<string, Incident> = {
       await site.filter("ip saddr 10.77.2.2 tcp dport { 2888, 3888 } drop");
       await site.zk2.restart();
     },
-    says: [/^zk2:2181: It cannot connect to zk1:2888/mu, /^Next: let server 2 .* through/mu],
+    says: [/^zk2:2181: It cannot connect to zk1:2888/mu, /^Next: allow server 2 .* to reach/mu],
     mend: open,
   },
   "large packets to a follower are dropped": {
@@ -152,7 +152,7 @@ const incidents: Record<string, Incident> = {
     },
     says: [
       /^zk3:2181: It cannot join server 1 at zk1:2888: .*1 attempt has failed/mu,
-      /^Next: check the network between server 3 .* packets of full size/mu,
+      /^Next: check the network between server 3 .* including the MTU/mu,
     ],
     mend: open,
   },
@@ -260,7 +260,7 @@ const incidents: Record<string, Incident> = {
   },
   "a process is frozen": {
     stage: ({ zk3 }) => zk3.signal("SIGSTOP"),
-    says: [/^3 .* frozen/mu, /^Next: look at the process of server 3/mu],
+    says: [/^3 .* frozen/mu, /^Next: check whether server 3/mu],
     mend: ({ zk3 }) => zk3.signal("SIGCONT"),
   },
   "two servers are stopped": {

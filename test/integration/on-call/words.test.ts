@@ -22,7 +22,7 @@ test.each(["impl.DefaultMetricsProvider", "prometheus.PrometheusMetricsProvider"
 );
 
 test.each([
-  [27_000, /Kafka .* asks for sessions of 27 s, but gets at most 20 s/u],
+  [27_000, /Kafka .* requests a session timeout of 27 s, but gets 20 s/u],
   [20_000, /^0 errors, 0 warnings; 1 check passed/mu],
 ])("the doctor knows that a client has asked for %d ms", async (sessionTimeoutMs, expected) => {
   const address = `127.0.0.1:${await startLeader("4lw.commands.whitelist=*")}`;

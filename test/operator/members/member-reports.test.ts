@@ -64,7 +64,7 @@ describe("the answer to member_state", () => {
     expect(stateOf({ digest: "d", awaiting_restart: ["tickTime"] })?.awaitsRestart).toBe(true);
     expect(stateOf(null)).toBeUndefined();
     for (const wrong of [7, { digest: "d" }, { digest: null, awaiting_restart: [] }]) {
-      expect(() => stateOf(wrong)).toThrow("another form");
+      expect(() => stateOf(wrong)).toThrow("unexpected response format");
     }
   });
 
@@ -78,7 +78,9 @@ describe("the answer to member_state", () => {
     const tls = { ssl_quorum: dials, port_unification: takesBoth, plain_links: 2, ...loaded };
     expect(parseMemberState({ ...FOLLOWER, tls }).tls).toEqual({ stage, plainLinks: 2, loaded });
     const wrong = { ...tls, client: { certificate: "AA", trusted: [7] } };
-    expect(() => parseMemberState({ ...FOLLOWER, tls: wrong })).toThrow("another form");
+    expect(() => parseMemberState({ ...FOLLOWER, tls: wrong })).toThrow(
+      "unexpected response format",
+    );
   });
 
   test("accepts a partial state from a member that is recovering", () => {
@@ -103,7 +105,9 @@ describe("the answer to member_state", () => {
     ["learners", [null]],
     ["learners", [{ is_synced: true }]],
   ])("refuses a state whose %s is %j", (name, value) => {
-    expect(() => parseMemberState({ ...FOLLOWER, [name]: value })).toThrow("another form");
+    expect(() => parseMemberState({ ...FOLLOWER, [name]: value })).toThrow(
+      "unexpected response format",
+    );
   });
 });
 

@@ -46,13 +46,13 @@ const steps: readonly (readonly [name: string, words: RegExp, action?: Action])[
     /^take .* out of the clients' connection strings, or correct its server.N lines/u,
     correctLines,
   ],
-  ["correct lines", /^end the wait of .* for former voters: set the leader's/u, correctLines],
+  ["correct lines", /^stop .* for former voters: set the leader's/u, correctLines],
   [
     "empty folder",
-    /^give .* its own data folder back; or, to give up what only this folder has, move it away/u,
+    /^put .* back; or move this one away, which discards any data that only it has/u,
     giveUpFolder,
   ],
-  ["start", /^start .*; if it ends or is still loading its data, its log tells why/u, start],
+  ["start", /^start .*; if it exits or is still loading data, check its log/u, start],
   ["restart", /^check the network of .*; restart it if it does not step down/u, restart],
   [
     "restore a backup",
@@ -61,15 +61,18 @@ const steps: readonly (readonly [name: string, words: RegExp, action?: Action])[
   ],
   [
     "remove quarantine",
-    /^look at .*, because it had other data than a quorum in the last hour.*remove the folders quarantine/u,
+    /^check .*, because its data diverged from the quorum in the last hour.*remove the quarantine/u,
     removeQuarantine,
   ],
   [
     "warning",
-    /^there were \d+ new leaders|, because it has moved damaged files aside|, because its digest was wrong|: keep its files for a bug report|EnsembleFilesDeleted|EnsembleSessionsExpire/u,
+    /^the leader changed \d+ times|, because it has quarantined corrupt files|, because it had a digest mismatch|: keep its files for a bug report|EnsembleFilesDeleted|EnsembleSessionsExpire/u,
   ],
   ["wait", /^wait (?:for|until) /u],
-  ["look", /^check (?:that .* reaches|the disk|the network between)|^if the cause stays unclear/u],
+  [
+    "look",
+    /^check (?:that .* reaches|the disk|the network between)|^if the cause is still unclear/u,
+  ],
 ];
 
 /** Follows the advice until `status` is WELL. */

@@ -6,7 +6,7 @@ import { UnavailableFact, type ClockOffset, type ServerFacts } from "../facts.ts
 
 const FIX = "Run chrony or another NTP client, with the same time source on all machines";
 const TOO_SLOW = new UnavailableFact(
-  "the answer took too long to compare clocks",
+  "the response was too slow to compare clocks",
   "run the doctor again",
 );
 
@@ -26,7 +26,7 @@ export const clocks: Check = {
     ]),
 };
 
-/** Compares a clock with the one in the middle of all, so that the odd server is named. */
+/** Compares a clock with the median, so that the outlier is reported. */
 function compare(server: ServerFacts, own: ClockOffset, all: readonly ServerFacts[]): Outcome[] {
   const known = all
     .flatMap(({ name, clock }) => (clock instanceof UnavailableFact ? [] : { name, ...clock }))

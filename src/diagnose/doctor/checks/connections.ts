@@ -13,7 +13,7 @@ export const connections: Check = {
       ...given(server, server.connections, (counts) => evaluateConnections(server, counts)),
       ...given(server, server.openFiles, ({ open, max }) => {
         const fix = "Raise the limit (ulimit -n, or LimitNOFILE of systemd), and restart";
-        const problem = `${open} of ${max} allowed files are open`;
+        const problem = `${open} of ${max} file descriptors are in use`;
         return asAlert(
           "EnsembleFilesRunOut",
           evaluateUse(server, [open, max, LIMITS.filesShare], problem, fix),
@@ -26,7 +26,7 @@ function evaluateConnections(server: ServerFacts, counts: Connections): Outcome[
   const { byAddress, perAddressMax } = counts;
   const outcomes = [...byAddress].flatMap(([address, count]) => {
     const problem = `${address} has ${count} of ${perAddressMax} connections (maxClientCnxns)`;
-    const fix = "Raise maxClientCnxns for a proxy or NAT. Otherwise find the client that leaks";
+    const fix = "Raise maxClientCnxns for a proxy or NAT. Otherwise find the connection leak";
     return evaluateUse(server, [count, perAddressMax], problem, fix);
   });
   const settings = optional(propertiesOf(server));
@@ -45,5 +45,5 @@ function evaluateUse(
 ): Outcome[] {
   if (max <= 0 || used < max * share) return [];
   if (used < max) return [warning(server, problem, fix)];
-  return [error(server, `${problem}: new connections are refused`, fix)];
+  return [error(server, `${problem}: new connections are rejected`, fix)];
 }

@@ -1,4 +1,4 @@
-/** Finds nodes whose counter of children is on the way to its end. */
+/** Finds znodes whose sequence counter is approaching overflow. */
 import { formatCount } from "../../../base/index.ts";
 import { LIMITS } from "../../../health/index.ts";
 import { CHILD_COUNTER_MAX, type BusyParent } from "../../../tree/index.ts";
@@ -6,7 +6,7 @@ import { asAlert, error, gap, given, warning, type Check, type Outcome } from ".
 
 export const counters: Check = {
   name: "counters",
-  good: "no node has used half of the numbers for its sequential children",
+  good: "no znode has used half of its sequence numbers",
   run: ({ servers, tree }) => {
     // A server that lists them knows all of the tree, whatever its size and its ACLs.
     const listed = servers.find(({ busyParents, isForeign }) => busyParents && !isForeign);
@@ -24,14 +24,14 @@ function evaluateParent({ path, counter }: BusyParent): Outcome[] {
   const left = CHILD_COUNTER_MAX - counter;
   const problem =
     left === 0
-      ? `${path} has used all numbers for its children. Sequential creations there fail or repeat`
-      : `${path} has used ${Math.floor(share * 100)} % of the numbers for its children. ` +
-        `After ${formatCount(left)} more, sequential creations there fail or repeat`;
+      ? `${path} has exhausted its sequence numbers. Sequential creates fail or reuse a number`
+      : `${path} has used ${Math.floor(share * 100)} % of its sequence numbers. After ` +
+        `${formatCount(left)} more, sequential creates fail or reuse a number`;
   const fix =
     path === "/"
-      ? "Let the clients create their sequential nodes below another node"
-      : "Stop its clients, empty it, and delete and create it again; " +
-        "'ensemble runbook EnsembleCounterRunsOut' has the steps";
+      ? "Have clients create their sequential znodes under another parent"
+      : "Stop its clients, then empty, delete and recreate it; 'ensemble runbook " +
+        "EnsembleCounterRunsOut' has the steps";
   return asAlert("EnsembleCounterRunsOut", [
     (share < LIMITS.childCounter.graveShare ? warning : error)([], problem, fix),
   ]);

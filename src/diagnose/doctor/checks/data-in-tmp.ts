@@ -9,21 +9,21 @@ type Folder = Pick<FolderReport, "path"> & { readonly key: string } & Partial<
   >;
 
 const TEMPORARY = /^(\/private)?(\/tmp|\/var\/tmp|\/var\/folders)(?=\/|$)/u;
-const EMPTY_DIR = "an emptyDir, which ends with the pod";
+const EMPTY_DIR = "an emptyDir, which is deleted with the pod";
 const NO_MOUNTS = new UnavailableFact(
   "the system does not list its mounts",
-  "look at the folder with df",
+  "check the directory with df",
 );
 
 export const dataInTmp: Check = {
   name: "data-in-tmp",
-  good: "the data is on a disk that lasts",
+  good: "the data is on persistent storage",
   run: ({ file, servers }) => [...(file ? evaluate(file) : []), ...servers.flatMap(evaluateServer)],
 };
 
 function evaluateServer(server: ServerFacts): Outcome[] {
   if (server.placement?.isVolumeEphemeral === true) {
-    const problem = "The data is on no persistent volume: it ends with the pod";
+    const problem = "The data is not on a persistent volume: it is deleted with the pod";
     return [error(server, problem, "Give the members PersistentVolumeClaims")];
   }
   if (!(server.host instanceof UnavailableFact)) return evaluate(server);
@@ -44,17 +44,17 @@ function evaluateFolder(subject: Subject, folder: Folder): Outcome[] {
   const place = describePlace(folder);
   if (place === null) return folder.mount === null ? [gap(subject, NO_MOUNTS)] : [];
   const report = isTrial(subject) ? warning : error;
-  const fix = `Stop the server, move the folder to a disk that lasts, and set ${folder.key}`;
+  const fix = `Stop the server, move the directory to persistent storage, and set ${folder.key}`;
   return [report(subject, `${folder.key} ${folder.path} is in ${place}`, fix)];
 }
 
 function describePlace({ path, mount }: Folder): string | null {
   if (mount?.root.includes("/kubernetes.io~empty-dir/") === true) return EMPTY_DIR;
   if (mount?.type === "tmpfs" || mount?.type === "ramfs") {
-    return `memory (${mount.type}), which a reboot empties`;
+    return `memory (${mount.type}), which is lost on reboot`;
   }
   if (mount?.type.includes("overlay") === true) {
-    return `a container's own files (${mount.type}), which end with the container`;
+    return `the container's writable layer (${mount.type}), which is deleted with the container`;
   }
   const temporary = TEMPORARY.exec(path)?.[0];
   return temporary === undefined ? null : `${temporary}, which the system cleans`;

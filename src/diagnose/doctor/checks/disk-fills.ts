@@ -8,11 +8,11 @@ import { UnavailableFact, type Settings, type Subject } from "../facts.ts";
 import { textOf } from "../settings.ts";
 
 const DAY_MS = 86_400_000;
-const MORE_SPACE = "Make the volume larger, or remove other files from it";
+const MORE_SPACE = "Expand the volume, or remove other files from it";
 
 export const diskFills: Check = {
   name: "disk-fills",
-  good: "old files are purged, and the disks have room",
+  good: "old files are purged, and the disks have enough free space",
   run: (facts) =>
     subjectsOf(facts).flatMap((subject) => [
       ...given(subject, subject.settings, (settings) => evaluatePurge(subject, settings)),
@@ -66,8 +66,8 @@ function evaluateSpace(subject: Subject, folder: FolderReport): Outcome[] {
     (history.snapshotGrowthBytesPerDay ?? 0) * copies,
     LIMITS.diskFree.earlyDays,
   );
-  const fix = "Remove the nodes that pile up, or make the volume larger";
-  return full === null ? [] : [warning(subject, `The snapshots grow: ${full}`, fix)];
+  const fix = "Delete unneeded znodes, or expand the volume";
+  return full === null ? [] : [warning(subject, `Snapshots are growing: ${full}`, fix)];
 }
 
 function forecast(folder: FolderReport, bytesPerDay: number | null, daysMax: number) {
@@ -75,7 +75,7 @@ function forecast(folder: FolderReport, bytesPerDay: number | null, daysMax: num
   const days = folder.space.freeBytes / bytesPerDay;
   if (days > daysMax) return null;
   const rate = `${formatBytes(bytesPerDay)} a day`;
-  return `at ${rate}, the disk at ${diskOf(folder)} is full in ${formatDuration(days * DAY_MS)}`;
+  return `at ${rate}, the disk at ${diskOf(folder)} fills up in ${formatDuration(days * DAY_MS)}`;
 }
 
 function diskOf({ mount, path }: FolderReport): string {

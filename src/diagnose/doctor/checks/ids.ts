@@ -18,7 +18,7 @@ const NO_ID = new UnavailableFact(
 
 export const ids: Check = {
   name: "ids",
-  good: "each server has an id of its own, which is in the list",
+  good: "each server has a unique id that is in the member list",
   run: ({ file, servers }) => [
     ...(file === null ? [] : evaluateFile(file)),
     ...servers.flatMap(evaluateServer),
@@ -55,7 +55,7 @@ function evaluateServer(server: ServerFacts): Outcome[] {
 }
 
 function evaluateNeighbours(subject: Subject): Outcome[] {
-  const taken = `myid is ${String(subject.id)}, but another process has the ports of that line`;
+  const taken = `myid is ${String(subject.id)}, but another process holds that id's ports`;
   const free = `those of ${formatIds(freeIdsOf(subject))} on this machine are free`;
   const problem = `${taken}, while ${free}. So two servers seem to have this id. ${CANNOT_TELL}`;
   return [error(subject, problem, `'ss -tanp' names the other server. ${FIND_COPIED_ID}`)];
@@ -78,7 +78,7 @@ function evaluate(subject: Subject): Outcome[] {
     if (members.servers.has(BigInt(id))) return evaluateMachine(subject, id);
     const listed = formatIds([...members.servers.keys()].map(Number));
     const fix = `${FIX}. If the server was removed, stop it`;
-    return [error(subject, `Its id is ${id}, but its list has only ${listed}`, fix)];
+    return [error(subject, `Its id is ${id}, but its member list has only ${listed}`, fix)];
   });
 }
 

@@ -9,7 +9,7 @@ const SAME_LINES = "Give all servers the same server.N lines, and restart them o
 
 export const lists: Check = {
   name: "lists",
-  good: "all servers belong to one ensemble, and have the same list",
+  good: "all servers belong to one ensemble, and have the same member list",
   run: (facts) => {
     if (facts.servers.length === 0) return [gap([], NEEDS_ENSEMBLE)];
     const ensembles = findEnsembles(facts.servers);
@@ -64,7 +64,7 @@ function report(
   const found = differences(members, usual.members);
   if (found.length === 0) return [];
   const texts = found.map(({ text }) => text).join("; ");
-  const problem = `Its list differs from that of ${usual.subject.name}: ${texts}`;
+  const problem = `Its member list differs from that of ${usual.subject.name}: ${texts}`;
   return [(found.some(({ isGrave }) => isGrave) ? error : warning)(subject, problem, SAME_LINES)];
 }
 

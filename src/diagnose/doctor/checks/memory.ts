@@ -1,4 +1,4 @@
-/** Finds swapping, data and heaps that may outgrow the memory, and processes that stand still. */
+/** Finds swapping, data or heaps that may exceed memory, and process pauses. */
 import { formatBytes, formatDuration } from "../../../base/index.ts";
 import { LIMITS } from "../../../health/index.ts";
 import { describeRoom, stepForRoom } from "../../status/data-room.ts";
@@ -23,7 +23,7 @@ const NO_SWAP_FIGURE = new UnavailableFact(
 
 export const memory: Check = {
   name: "memory",
-  good: "nothing is swapped out, the heap fits, and no server has stood still",
+  good: "nothing is swapped out, the heap fits in memory, and no server has paused",
   run: ({ file, servers }) => [
     ...(file ? evaluateFile(file) : []),
     ...servers.flatMap(evaluateServer),
@@ -51,14 +51,14 @@ function evaluateServer(server: ServerFacts): Outcome[] {
     ),
     ...given(server, server.heapLimitBytes, (bytes) => evaluateHeap(server, bytes, limitBytes)),
     ...given(server, server.pauseMs, (pauseMs) => {
-      const problem = `The process stood still for ${formatDuration(pauseMs)}`;
+      const problem = `The process paused for ${formatDuration(pauseMs)}`;
       const fix = "Look for swap, a CPU limit, a heap that is too small, or a paused machine";
       return pauseMs > LIMITS.pauseMs ? [warning(server, problem, fix)] : [];
     }),
   ];
   if (residentBytes === null || residentBytes <= limitBytes * LIMITS.memoryShare) return outcomes;
   const problem = `The server uses ${formatBytes(residentBytes)} of ${formatBytes(limitBytes)}`;
-  const finding = warning(server, problem, "Give it more memory, or remove nodes");
+  const finding = warning(server, problem, "Add memory, or delete znodes");
   return [...asAlert("EnsembleMemoryRunsOut", [finding]), ...outcomes];
 }
 
@@ -67,20 +67,20 @@ function evaluateRoom(server: ServerFacts): Outcome[] {
   if (room === null || room.state === "ample") return [];
   const fix = stepForRoom(room).replace(/^./u, (first) => first.toUpperCase());
   return room.state === "full"
-    ? [error(server, `Writes that add data are refused: ${describeRoom(room)}`, fix)]
-    : [warning(server, `Writes will soon be refused: ${describeRoom(room)}`, fix)];
+    ? [error(server, `Writes that add data are rejected: ${describeRoom(room)}`, fix)]
+    : [warning(server, `Writes will soon be rejected: ${describeRoom(room)}`, fix)];
 }
 
 function evaluateSwap(subject: Subject, who: string, bytes: number | null): Outcome[] {
   if (bytes === null) return [gap(subject, NO_SWAP_FIGURE)];
   if (bytes <= SWAP_BYTES_MAX) return [];
   const problem = `${who} has ${formatBytes(bytes)} in swap: requests may wait for the disk`;
-  return [warning(subject, problem, "Turn swap off (swapoff -a), and add memory if it is short")];
+  return [warning(subject, problem, "Disable swap (swapoff -a), and add memory if needed")];
 }
 
 function evaluateHeap(subject: Subject, heapBytes: number, limitBytes: number): Outcome[] {
   if (heapBytes <= limitBytes) return [];
   const sizes = `${formatBytes(heapBytes)}, but there is only ${formatBytes(limitBytes)} of memory`;
   const fix = "Add memory, or lower the limit: -Xmx for Java, --max-old-space-size for Node.js";
-  return [warning(subject, `The heap may grow to ${sizes}: the system may kill the server`, fix)];
+  return [warning(subject, `The heap may grow to ${sizes}: the server may be OOM-killed`, fix)];
 }

@@ -1,4 +1,4 @@
-/** Finds servers that monitoring cannot watch: words that are refused, or metrics out of reach. */
+/** Finds disabled four-letter words and unreachable metrics endpoints. */
 import { isLoopback } from "../../../base/index.ts";
 import { parseFourLetterWords } from "../../../config/index.ts";
 import { given, warning, type Check, type Outcome } from "../check.ts";
@@ -10,7 +10,7 @@ export const MONITORING_WORDS: readonly string[] = ["ruok", "mntr"];
 
 export const monitoring: Check = {
   name: "monitoring",
-  good: "health checks and collectors of metrics get their answers",
+  good: "health checks and metrics collectors can query the servers",
   run: ({ file, servers }) => [
     ...(file === null ? [] : evaluateFile(file)),
     ...servers.flatMap(evaluateServer),
@@ -37,7 +37,7 @@ function evaluateServer(server: ServerFacts): Outcome[] {
 function evaluateWords(subject: Subject, refused: readonly string[]): Outcome[] {
   const list = MONITORING_WORDS.filter((word) => refused.includes(word)).join(", ");
   if (list === "") return [];
-  const problem = `Health checks and collectors get no answer to ${list}`;
+  const problem = `Four-letter words needed for monitoring are disabled: ${list}`;
   return [warning(subject, problem, `Add ${list} to 4lw.commands.whitelist`)];
 }
 
@@ -57,6 +57,6 @@ function evaluateMetrics(
     return [warning(subject, problem, "Set metricsProvider.httpHost=0.0.0.0")];
   }
   if (closedPort === null) return [];
-  const problem = `The port for Prometheus, ${closedPort}, accepts no connection from here`;
+  const problem = `The Prometheus port ${closedPort} is unreachable from here`;
   return [warning(subject, problem, "Check that the firewall lets Prometheus through")];
 }

@@ -1,4 +1,4 @@
-/** Finds a tree that the Internet may change, and a super user whose password travels in clear. */
+/** Finds a world-writable root on a public address, and a superuser password in plaintext. */
 import { isLoopback } from "../../../base/index.ts";
 import { provesIdentity } from "../../../config/index.ts";
 import { isPublic } from "../addresses.ts";
@@ -10,7 +10,7 @@ import { clientPortsOf, isOn, propertiesOf, textOf } from "../settings.ts";
 
 export const openDoor: Check = {
   name: "open-door",
-  good: "no open root is on a public address, and no super user's password travels in clear",
+  good: "no world-writable root on a public address, and no superuser password in plaintext",
   run: (facts) => [
     ...(facts.file === null ? [] : evaluateFile(facts.file, facts)),
     ...facts.servers.flatMap((server) => evaluateServer(server, facts)),
@@ -48,11 +48,11 @@ function evaluateRoot(
   if (settings !== undefined && demandsProof(subject, settings)) return [];
   const where =
     address === undefined
-      ? `a client has come from the public address ${client ?? ""}`
+      ? `a client connected from the public address ${client ?? ""}`
       : `the server listens on the public address ${address}`;
   const fix = "Close the client port with clientPortAddress or a firewall, and set an ACL on /";
   return given(subject, isRootOpen, (isOpen) =>
-    isOpen ? [error(subject, `Everybody may change the root node, and ${where}`, fix)] : [],
+    isOpen ? [error(subject, `The root znode is world-writable, and ${where}`, fix)] : [],
   );
 }
 

@@ -7,17 +7,17 @@ import { clientPortsOf, metricsEndpointOf, ownLineOf } from "../settings.ts";
 import { portsOfLine, sharesId } from "./ids.ts";
 
 const NO_RANGE = new UnavailableFact(
-  "only Linux reports its ports for outgoing connections",
+  "only Linux reports its ephemeral port range",
   "keep the server's ports below 32768",
 );
 const PEER_DOWN = new UnavailableFact(
-  "some members refuse connections, and may not run",
-  "run the doctor again when all of them run",
+  "some members refuse connections, and may be down",
+  "run the doctor again when all are running",
 );
 
 export const ports: Check = {
   name: "ports",
-  good: "the servers reach each other, and their ports are safe from other programs",
+  good: "the servers can reach each other, and have no port conflicts",
   run: (facts) => [
     ...evaluateTaken(facts),
     ...subjectsOf(facts).flatMap((subject) =>
@@ -29,7 +29,7 @@ export const ports: Check = {
   ],
 };
 
-/** The other program may be a healthy server, so no fix is to stop it. */
+/** The other process may be a healthy server, so never advise stopping it. */
 function evaluateTaken({ file }: Facts): Outcome[] {
   if (file === null) return [];
   const fixOf = (port: number): string => {
@@ -37,7 +37,7 @@ function evaluateTaken({ file }: Facts): Outcome[] {
       return "Choose another port, unless that program is not needed ('ss -tanp' names it)";
     }
     return sharesId(file)
-      ? "Two servers seem to have one id: see the check ids"
+      ? "Two servers seem to have the same id: see the ids check"
       : "If it is a server of this ensemble ('ss -tanp' names it), one of the two has a wrong " +
           "myid. Otherwise choose another port";
   };
@@ -61,9 +61,9 @@ function evaluatePeer(subject: Subject, peer: PeerReport, { servers }: Facts): O
   const list = closed.map(({ kind, port }) => `${kind} port ${port}`).join(" and ");
   const problem = `Cannot connect to the ${list} of server ${peer.id} at ${peer.host}`;
   const fix = "Open both ports in both directions, in every firewall between the servers";
-  if (!isUp) return [warning(subject, problem, `Check that the machine runs. ${fix}`)];
+  if (!isUp) return [warning(subject, problem, `Check that the machine is up. ${fix}`)];
   const listens = `Check that server ${peer.id} listens at this address`;
-  return [error(subject, `${problem}, though that server runs`, `${fix}. ${listens}`)];
+  return [error(subject, `${problem}, though that server is up`, `${fix}. ${listens}`)];
 }
 
 function evaluateOwn(subject: Subject, { outgoingPorts }: HostReport): Outcome[] {

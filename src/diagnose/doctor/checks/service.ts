@@ -17,17 +17,17 @@ import { error, gap, optional, warning, type Check, type Outcome } from "../chec
 import type { FileFacts, ServerFacts } from "../facts.ts";
 import { FIND_COPIED_ID } from "./ids.ts";
 
-/** The problems of members that serve, which show only beside the other members. */
+/** Problems of serving members that show only in comparison with the others. */
 const IN_COMPARISON: ReadonlyMap<Problem, readonly [typeof error, string]> = new Map([
-  ["writesHang", [error, "Requests wait, and no write ends"]],
-  ["staleLeader", [error, "Claims to lead, but another server leads a later epoch"]],
+  ["writesHang", [error, "Requests are queued, and no write completes"]],
+  ["staleLeader", [error, "Claims to be leader, but another leader has a later epoch"]],
   ["notInSync", [error, "Follows, but the leader has dropped it"]],
-  ["behind", [warning, "Lacks transactions that the leader had a second earlier"]],
+  ["behind", [warning, "Lags more than a second behind the leader"]],
 ]);
 
 export const service: Check = {
   name: "service",
-  good: "the file can be used, and all servers that were asked serve",
+  good: "the configuration is valid, and all checked servers are serving",
   run: ({ status, file, servers }) => [
     ...(status === null ? [] : evaluateEnsemble(status)),
     ...(file === null ? [] : evaluateFile(file)),
@@ -55,8 +55,8 @@ function evaluateFile(file: FileFacts): Outcome[] {
     ? "While the other servers have a quorum, start this one: Ensemble moves the files aside, " +
       "and gets the data from the leader. Without them, restore a backup"
     : "Restore a backup ('ensemble restore'), or repair a log ('ensemble inspect log --recover')";
-  const problem = `The stored data is damaged: ${damage}`;
-  return [error(file, problem, `${fix}. 'ensemble inspect verify' checks the folder again`)];
+  const problem = `The stored data is corrupt: ${damage}`;
+  return [error(file, problem, `${fix}. Then check with 'ensemble inspect verify'`)];
 }
 
 function evaluateServer(server: ServerFacts, status: Status | null): Outcome[] {
@@ -68,7 +68,7 @@ function evaluateServer(server: ServerFacts, status: Status | null): Outcome[] {
     capitalise(stepFor(problem, id === null ? "the server" : `server ${id}`));
   if (state.kind === "silent") {
     const fix = fixFor(problemOfCause(state.code));
-    return [error(server, `Does not answer: ${state.message}`, fix)];
+    return [error(server, `Not responding: ${state.message}`, fix)];
   }
   if (seen !== null && (isLinkFault(seen) || seen === "reloadFails")) {
     const what = seen === "reloadFails" ? "Cannot reload its settings: " : "";
@@ -81,15 +81,15 @@ function evaluateServer(server: ServerFacts, status: Status | null): Outcome[] {
   const own = seen === "wrongId" ? FIND_COPIED_ID : fixFor(cause?.problem ?? "lookingForLeader");
   const blamed = status?.members.find(({ problem }) => isLinkFault(problem));
   const isEffect = blamed !== undefined && followsFromLinks(cause?.problem ?? "lookingForLeader");
-  const fix = isEffect ? `Mend the connections of ${blamed.name} first` : own;
+  const fix = isEffect ? `Fix the peer connections of ${blamed.name} first` : own;
   if (state.mode === null || state.mode === "read-only") {
-    const what = state.mode === null ? "does not serve" : "serves only reads";
-    const why = cause?.message ?? "it has no leader, or still reads its disk";
-    return [error(server, `Runs, but ${what}: ${why}`, fix)];
+    const what = state.mode === null ? "not serving" : "read-only";
+    const why = cause?.message ?? "it has no leader, or is still loading data";
+    return [error(server, `Running, but ${what}: ${why}`, fix)];
   }
-  // With `leaderServes=no`, the leader is well although it is not ready for clients.
+  // With `leaderServes=no`, the leader is healthy although it is not ready for clients.
   if (cause !== undefined && state.causes.some(({ code }) => code !== "not-accepting-clients")) {
-    return [error(server, `Is not ready: ${cause.message}`, fix)];
+    return [error(server, `Not ready: ${cause.message}`, fix)];
   }
   const found = seen === null ? undefined : IN_COMPARISON.get(seen);
   if (seen === null || found === undefined) return [];

@@ -15,7 +15,7 @@ interface Tenant extends KnownSystem {
 
 export const systems: Check = {
   name: "systems",
-  good: "no system that the doctor recognises lacks a setting of the servers",
+  good: "the server settings suit all detected client systems",
   run: ({ servers, tree }) =>
     given([], tree, ({ systems: found, gaps }) => {
       const own = servers.filter(({ isForeign }) => !isForeign);
@@ -43,8 +43,8 @@ function tenantsOf(found: readonly FoundSystem[]): Tenant[] {
 }
 
 /**
- * ZooKeeper keeps only the timeout that it has granted. One below its limit is what the client
- * asked for. Of one at the limit, and without any session, the system's default is the best guess.
+ * ZooKeeper keeps only the negotiated timeout. Below the maximum, that is what the client
+ * requested. At the maximum, or without a session, the system's default is the best guess.
  */
 function evaluateSessions(tenant: Tenant, servers: readonly ServerFacts[]): Outcome[] {
   const usualMs = tenant.session.timeoutMs;
@@ -83,15 +83,15 @@ function reportCut(
 ): Outcome {
   const { title, session, onExpiry } = tenant;
   const requested = `${seconds(askedMs)}${askedMs === session.timeoutMs ? " by default" : ""}`;
-  const cut = `${title} asks for sessions of ${requested}, but gets at most ${seconds(maxMs)}`;
-  const problem = `${cut}. After a silence that long, ${onExpiry}`;
+  const cut = `${title} requests a session timeout of ${requested}, but gets ${seconds(maxMs)}`;
+  const problem = `${cut}. When a session expires, ${onExpiry}`;
   return warning(server, problem, withPage(tenant, `Set maxSessionTimeout=${askedMs}`));
 }
 
 function unknownTimeout({ title, session }: Tenant, grantedMs: number): UnavailableFact {
-  const granted = `${title} has sessions of ${seconds(grantedMs)}, the most that the server grants`;
+  const granted = `${title} has a session timeout of ${seconds(grantedMs)}, the server's maximum`;
   return new UnavailableFact(
-    `${granted}; whether it has asked for more is unknown`,
+    `${granted}; it may have requested more`,
     `set maxSessionTimeout above its ${session.key ?? "session timeout"}`,
   );
 }
@@ -102,7 +102,7 @@ function evaluateWords(tenant: Tenant, server: ServerFacts): Outcome[] {
   return given(server, server.refusedWords, (refused) => {
     const list = words.names.filter((word) => refused.includes(word)).join(", ");
     if (list === "") return [];
-    const problem = `${title} gets no answer to ${list}, which ${words.neededBy} needs`;
+    const problem = `${title} cannot run ${list}, which ${words.neededBy} needs`;
     return [warning(server, problem, withPage(tenant, `Add ${list} to 4lw.commands.whitelist`))];
   });
 }
@@ -115,7 +115,7 @@ function evaluateBuffer(tenant: Tenant, server: ServerFacts): Outcome[] {
     if (limit >= bufferBytes) return [];
     const lack = `${title} expects a jute.maxbuffer of ${bufferBytes}, but it is ${limit}`;
     const fix = `Start all servers with -Djute.maxbuffer=${bufferBytes}`;
-    return [warning(server, `${lack}: a longer write costs its connection`, withPage(tenant, fix))];
+    return [warning(server, `${lack}: a larger write drops its connection`, withPage(tenant, fix))];
   });
 }
 

@@ -9,7 +9,7 @@ import { propertiesOf, textOf } from "../settings.ts";
 
 export const tooLarge: Check = {
   name: "too-large",
-  good: "all servers have one jute.maxbuffer, and no node comes close to it",
+  good: "all servers have the same jute.maxbuffer, and no znode is close to it",
   run: (facts) => {
     const limits = limitsOf(facts);
     const limit = limits.size === 0 ? DEFAULT_JUTE_MAX_BYTES : Math.min(...limits.keys());
@@ -53,10 +53,10 @@ function evaluateNode(node: LargeNode, limit: number, isLimitKnown: boolean): Ou
       : `The list of ${formatCount(children)} children of ${path}`;
   const name = isLimitKnown ? "jute.maxbuffer" : "the default jute.maxbuffer";
   const share = `${Math.floor((bytes / limit) * 100)} % of ${name}`;
-  const problem = `${what} has ${formatBytes(bytes)}, ${share}. That limit disconnects clients`;
+  const problem = `${what} is ${formatBytes(bytes)}, ${share}. Exceeding it disconnects clients`;
   const fix =
     kind === "data"
       ? "Split the data, or raise jute.maxbuffer on all servers and clients"
-      : "Remove old children or spread them over subfolders, or raise the clients' jute.maxbuffer";
+      : "Delete old children, shard them across parents, or raise the clients' jute.maxbuffer";
   return [(bytes > limit && isLimitKnown ? error : warning)([], problem, fix)];
 }

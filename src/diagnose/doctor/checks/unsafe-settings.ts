@@ -9,7 +9,7 @@ const CHECKED_ELSEWHERE: readonly string[] = ["two_voters", "no_purge"] satisfie
 
 export const unsafeSettings: Check = {
   name: "unsafe-settings",
-  good: "no setting gives up safety, and no key is misspelt",
+  good: "no setting is unsafe, and no key is misspelt",
   run: (facts) =>
     subjectsOf(facts).flatMap((subject) =>
       given(subject, propertiesOf(subject), (settings) => evaluate(subject, settings)),

@@ -23,11 +23,11 @@ function evaluate(subject: Subject, members: QuorumConfig | null, facts: Facts):
   }
   const outcomes = evaluatePlaces(subject, members, facts);
   if (count % 2 === 1 || members.groups.size > 0) return outcomes;
-  const problem = `${count} voters survive no more failures than ${count - 1}`;
+  const problem = `${count} voters tolerate no more failures than ${count - 1}`;
   return [warning(subject, problem, "Add a voter, or make one an observer"), ...outcomes];
 }
 
-/** Reports the smallest kind of place whose loss leaves no quorum. */
+/** Reports the smallest failure domain whose loss breaks quorum. */
 function evaluatePlaces(subject: Subject, members: QuorumConfig, { servers }: Facts): Outcome[] {
   const placementOf = (id: number) => servers.find((server) => server.id === id)?.placement;
   const kinds: Record<string, (id: number) => string | undefined> = {

@@ -1,4 +1,4 @@
-/** Asks a server for its metrics, its connections and its clock, as far as words tell them. */
+/** Reads a server's metrics, connections and clock with four-letter words. */
 import {
   numberOf,
   p99Of,
@@ -28,7 +28,7 @@ interface Client {
 }
 
 const NO_METRIC = new UnavailableFact(
-  "its metrics lack the figure",
+  "the metric is missing",
   "use the default metrics provider or Prometheus, on Linux, and ZooKeeper 3.6 or later",
 );
 const NO_PAUSES = new UnavailableFact(

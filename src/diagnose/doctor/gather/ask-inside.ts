@@ -1,6 +1,6 @@
 /**
- * Asks a server's admin port for what words do not tell: its settings, its machine and its process.
- * An Ensemble server has one command for all of it. ZooKeeper tells its settings and its heap.
+ * Reads a server's settings, host and process details from its admin port. Ensemble has one command
+ * for all of them. ZooKeeper reports only its settings and heap.
  */
 import { askAdmin, parseMembership, textsOf, warningsIn } from "../../../admin/index.ts";
 import type { AdminAddress, Failure, HostAnswer } from "../../../admin/index.ts";
@@ -34,11 +34,11 @@ const OTHER_SERVER = new UnavailableFact(
   "another server answers at its admin port",
   "give --admin-port a port for each server of --server",
 );
-const NO_MACHINE = new UnavailableFact("ZooKeeper does not describe its machine", ON_ITS_MACHINE);
-const NO_FILE = new UnavailableFact("ZooKeeper in a quorum does not tell its file", ON_ITS_MACHINE);
+const NO_MACHINE = new UnavailableFact("ZooKeeper does not report host details", ON_ITS_MACHINE);
+const NO_FILE = new UnavailableFact("replicated ZooKeeper does not report zoo.cfg", ON_ITS_MACHINE);
 const NO_JUMPS = new UnavailableFact(
-  "ZooKeeper does not notice jumps of its clock",
-  "look for steps in the log of the NTP client",
+  "ZooKeeper does not detect clock jumps",
+  "check the NTP client's log for clock steps",
 );
 
 export async function askEnsembleInside(
@@ -88,7 +88,7 @@ export async function askZooKeeperInside(
   if (admin === undefined) {
     const remedy = `give the port with --admin-port (usually 8080), or ${ON_ITS_MACHINE}`;
     return without(
-      new UnavailableFact("ZooKeeper tells its settings only at its admin port", remedy),
+      new UnavailableFact("ZooKeeper reports settings only on its admin port", remedy),
     );
   }
   const own = await askAdmin(admin, "configuration", access);
@@ -117,7 +117,7 @@ function readFile(text: string, properties: ReadonlyMap<string, string>): Settin
   }
 }
 
-/** ZooKeeper makes system properties of the lines of members, and tells them without a quorum. */
+/** ZooKeeper exposes server lines as system properties, even without a quorum. */
 function membersAmong(properties: ReadonlyMap<string, string>): Pick<Inside, "members"> {
   const lines = [...properties].flatMap(([name, value]) => {
     const key = /^zookeeper\.((?:server|group|weight)\.\d+)$/u.exec(name)?.[1];
@@ -130,5 +130,5 @@ function membersAmong(properties: ReadonlyMap<string, string>): Pick<Inside, "me
 function unreachable({ code, message }: Failure): UnavailableFact {
   const why = code === "connectionRefused" ? "connection refused" : message;
   const remedy = `open admin.serverAddress and the firewall to this machine, or ${ON_ITS_MACHINE}`;
-  return new UnavailableFact(`its admin port gives no answer (${why})`, remedy);
+  return new UnavailableFact(`its admin port is unreachable (${why})`, remedy);
 }

@@ -25,7 +25,7 @@ export async function findDamage(config: ServerConfig): Promise<string | null> {
     return null;
   } catch (error) {
     if (!(error instanceof StorageError)) throw error;
-    // Problems with rights and keys are reported by `checkSurroundings`.
+    // Problems with permissions and keys are reported by `checkSurroundings`.
     const isLacking = error.code === "missing-snapshot";
     return isLacking || isDamage(error) ? error.message : null;
   }

@@ -58,7 +58,7 @@ function addressOf(host: string | null, port: number | null): ServerAddress | nu
 
 async function isOwn(address: ServerAddress, config: ServerConfig, { access }: GatherOptions) {
   const folder = path.join(config.dataDir, VERSION_FOLDER);
-  // A server that has ever started has made this folder.
+  // A server that has ever started has made this directory.
   if (!existsSync(folder)) return false;
   const report = await askServer(address, access);
   // A server that is frozen, or wants TLS, gives no answer either.

@@ -13,7 +13,7 @@ import { gatherServer } from "./gather-server.ts";
 import { withSession } from "./open-session.ts";
 import { walkTree } from "./walk-tree.ts";
 
-const NO_TREE = new UnavailableFact("no server serves the tree", "bring the quorum back first");
+const NO_TREE = new UnavailableFact("no server is serving", "restore quorum first");
 
 /** Returns facts without a file. A server that does not answer is a fact, not an error. */
 export async function gatherEnsemble(

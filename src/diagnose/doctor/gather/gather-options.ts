@@ -1,10 +1,10 @@
-/** What the gathering of facts needs to know, and whom it asks. */
+/** Options and targets for gathering facts. */
 import type { FindOptions, Member } from "../../../admin/index.ts";
 import type { Clock } from "../../../base/index.ts";
 import { UnavailableFact, type FileFacts, type Placement } from "../facts.ts";
 
 export interface GatherOptions {
-  /** The time limit of one question, and the options for TLS and logins. */
+  /** The request timeout, and the TLS and authentication options. */
   readonly access: FindOptions & { readonly timeoutMs: number };
   /** The chosen checks. Costly facts are gathered only for them. */
   readonly checks: readonly string[];

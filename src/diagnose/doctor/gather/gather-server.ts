@@ -1,4 +1,4 @@
-/** Gathers the facts of one server. Its questions come one after the other, to spare the server. */
+/** Gathers one server's facts. Requests are sequential, to limit its load. */
 import path from "node:path";
 import {
   adminOf,
@@ -22,8 +22,8 @@ import { askEnsembleInside, askZooKeeperInside, type Inside } from "./ask-inside
 import { NOT_CHOSEN, type GatherOptions, type AskedServer } from "./gather-options.ts";
 import { NOT_SERVING, Questions } from "./questions.ts";
 
-const NO_LIST = new UnavailableFact("the server does not tell its list", "allow the word 'conf'");
-const NO_FIGURE = new UnavailableFact("its answer lacks the figure", "use ZooKeeper 3.5 or later");
+const NO_LIST = new UnavailableFact("no member list reported", "allow the four-letter word 'conf'");
+const NO_FIGURE = new UnavailableFact("the value is not reported", "use ZooKeeper 3.5 or later");
 
 export async function gatherServer(
   target: AskedServer,
@@ -143,7 +143,7 @@ async function askLimits(
   const counts = { byAddress, timeoutsMs, ...(tellsAsked && { askedMs }) };
   const connections = perAddressMax === null ? NO_FIGURE : { ...counts, perAddressMax };
   return {
-    // Servers report the folder `version-2` inside.
+    // Servers report the directory `version-2` inside.
     folders: folders.map(([key, folder]) => ({ key, path: path.posix.dirname(folder) })),
     connections: clients instanceof UnavailableFact ? clients : connections,
     sessionTimeoutMaxMs: numberOf(read("maxSessionTimeout")) ?? NO_FIGURE,

@@ -1,4 +1,4 @@
-/** Lends a short session with one server. */
+/** Runs a callback with a short-lived session on one server. */
 import { formatAddress } from "../../../base/index.ts";
 import { ZkError, accessIn, connect, fixedSession } from "../../../client/index.ts";
 import type { EnsembleClient, ServerAddress } from "../../../client/index.ts";
@@ -30,7 +30,7 @@ export async function withSession<Fact>(
     }
   } catch (error) {
     if (!(error instanceof ZkError)) throw error;
-    const remedy = "give the options for TLS and logins that the ensemble's clients use";
+    const remedy = "use the same TLS and authentication options as the ensemble's clients";
     return new UnavailableFact(`a session failed: ${error.message}`, remedy);
   }
 }

@@ -1,6 +1,6 @@
 /**
- * The questions to one server that answers. A word that is not allowed is asked at the admin port
- * instead. A question that fails both ways becomes an `UnavailableFact`, with the way to allow it.
+ * Queries one reachable server. A disabled four-letter word falls back to the admin port. If both
+ * fail, the result is an `UnavailableFact` that says how to enable the word.
  */
 import { askAdmin, askWord } from "../../../admin/index.ts";
 import type { AdminAddress, Failure, AdminName, AdminAnswer } from "../../../admin/index.ts";
@@ -8,10 +8,7 @@ import type { ServerAddress } from "../../../client/index.ts";
 import { UnavailableFact, type Known } from "../facts.ts";
 import type { GatherOptions } from "./gather-options.ts";
 
-export const NOT_SERVING = new UnavailableFact(
-  "the server does not serve",
-  "bring its quorum back first",
-);
+export const NOT_SERVING = new UnavailableFact("the server is not serving", "restore quorum first");
 
 export class Questions {
   readonly address: ServerAddress;
@@ -44,7 +41,7 @@ export class Questions {
     if (body === NOT_SERVING) return NOT_SERVING;
     if (answer.code !== "notAllowed") return missingOf(answer, `'${word}'`);
     const remedy = `add ${word} to 4lw.commands.whitelist, or give --admin-port`;
-    return new UnavailableFact(`the word '${word}' is not allowed`, remedy);
+    return new UnavailableFact(`the four-letter word '${word}' is disabled`, remedy);
   }
 
   /** Returns those of the words that are not in the whitelist. */

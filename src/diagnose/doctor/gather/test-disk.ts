@@ -1,4 +1,4 @@
-/** Measures the syncs of a disk with a temporary file, as a server's log would use it. */
+/** Measures fsync latency by writing a temporary file like a transaction log. */
 import { randomBytes, randomUUID } from "node:crypto";
 import { open, unlink } from "node:fs/promises";
 import path from "node:path";
@@ -35,13 +35,13 @@ async function timeSyncs(folder: string, { clock, progress }: GatherOptions): Pr
   const name = path.join(folder, `.ensemble-doctor-${randomUUID()}`);
   const file = await open(name, "wx", 0o600);
   try {
-    // Without a name, the file goes with this process, however that ends.
+    // Once unlinked, the file is freed however this process exits.
     await unlink(name);
     const show = progress.of("Testing the disk");
     const block = randomBytes(BLOCK_BYTES);
     const times: number[] = [];
     const endMs = clock.monotonicMs() + TEST_MS_MAX;
-    // Like a log, the file has its length before the writes.
+    // Preallocate, as the log does.
     await file.truncate(SYNC_COUNT * BLOCK_BYTES);
     do {
       const startMs = clock.monotonicMs();

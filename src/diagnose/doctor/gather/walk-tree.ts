@@ -1,7 +1,7 @@
 /**
  * Looks for the largest nodes, high counters and known systems. It reads stats and listings, but no
  * data, and sets no watches. Few requests are under way at a time, and the numbers of nodes and
- * seconds are limited. The parents take turns, so that one huge folder does not hide all others.
+ * seconds are limited. The parents take turns, so that one huge directory does not hide all others.
  */
 import { formatCount } from "../../../base/index.ts";
 import { ZkError, type EnsembleClient } from "../../../client/index.ts";
@@ -38,7 +38,7 @@ export async function walkTree(
   }
   const gaps: UnavailableFact[] = [];
   if (done < known || walk.hasSkippedList) {
-    const reason = `the walk of the tree has ended after ${formatCount(done)} nodes`;
+    const reason = `the tree scan stopped after ${formatCount(done)} znodes`;
     gaps.push(
       new UnavailableFact(reason, "raise --max-nodes, or run 'ensemble inspect' on the files"),
     );
@@ -48,7 +48,7 @@ export async function walkTree(
     const count = formatCount(walk.closed.length);
     const reason = `ACLs hide parts of the tree (${count}), such as ${closed}`;
     gaps.push(
-      new UnavailableFact(reason, "give an identity that may read them, as with --auth-file"),
+      new UnavailableFact(reason, "authenticate with read access, such as with --auth-file"),
     );
   }
   const { largest, busyParents, systems } = walk;

@@ -1,6 +1,6 @@
 /**
  * All admin commands by all their names, and how to run one (ZooKeeper 3.9 `Commands`). Before a
- * command runs, the state of the server and the rights of the caller are checked.
+ * command runs, the state of the server and the caller's permissions are checked.
  */
 import { hideSecrets, type Logger } from "../../../base/index.ts";
 import { evaluateCaller, type Verdict } from "../admin-access.ts";

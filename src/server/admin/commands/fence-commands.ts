@@ -24,7 +24,7 @@ function fence({ facts, parameters, isSuper }: CommandContext): CommandResult {
   if (!isEnsembleId(target)) return refuseParameter("target", "the uid of a pod", target);
   const { replica } = facts;
   const isSelf = target === facts.config.incarnation;
-  // An incomplete server has counted for nothing, and makes sure in this way that it never will.
+  // An incomplete server has never counted towards a quorum. Fencing itself keeps it that way.
   const isWithdrawal = isSelf && replica.peer.isIncomplete;
   if (facts.mode === null && !isWithdrawal) {
     return { statusCode: 503, data: { error: NOT_SERVING } };

@@ -24,7 +24,7 @@ async function transferLeadership(
   const { facts, parameters } = context;
   const text = parameters.get("target");
   if (text !== undefined && !/^\d{1,18}$/u.test(text)) {
-    return { statusCode: 400, data: { error: "The target is not the id of a server" } };
+    return { statusCode: 400, data: { error: "The target is not a valid server id" } };
   }
   const target = text === undefined ? undefined : BigInt(text);
   const outcome = await facts.clients.leadership.handOver(target);
@@ -37,13 +37,13 @@ async function transferLeadership(
 function fail({ problem, leader }: Failure, target: bigint | undefined): CommandResult<never> {
   const which = target === undefined ? "The target" : `Server ${target}`;
   const errors: Readonly<Record<Failure["problem"], string>> = {
-    unreachable: `${which} cannot listen on its quorum port; the leader stays`,
-    "other-data": `${which} has other data than a quorum; the leader stays`,
-    "disk-full": `${which} has a full disk; the leader stays`,
-    "not-ready": `${which} did not answer or catch up in time; the leader stays`,
-    "no-quorum": "Too few voters answer and have room on their disks; the leader stays",
-    "not-elected": "The leader has stepped down, and was elected again",
-    "no-leader": "The leader has stepped down, and no server leads: the ensemble does not serve",
+    unreachable: `${which} cannot listen on its quorum port; the leader is unchanged`,
+    "other-data": `${which} has diverged from the quorum; the leader is unchanged`,
+    "disk-full": `${which} has a full disk; the leader is unchanged`,
+    "not-ready": `${which} did not respond or catch up in time; the leader is unchanged`,
+    "no-quorum": "Too few voters are reachable and have disk space; the leader is unchanged",
+    "not-elected": "The leader stepped down, and was re-elected",
+    "no-leader": "The leader stepped down, and none was elected: the ensemble is not serving",
   };
   return {
     statusCode: 503,
@@ -55,10 +55,10 @@ function refuse({ problem, leader }: Refusal, target: bigint | undefined): Comma
   const data = { leader_id: leader ?? -1n };
   const which = `Server ${target ?? -1n}`;
   const errors: Readonly<Record<Refusal["problem"], string>> = {
-    "not-leading": "This server does not lead: ask the one that does",
-    "under-way": "The leadership is being handed over already",
-    "leads-already": `${which} leads already`,
-    "unknown-server": `${which} is not of this ensemble`,
+    "not-leading": "This server is not the leader: send the request to the leader",
+    "under-way": "A leadership transfer is already in progress",
+    "leads-already": `${which} is already the leader`,
+    "unknown-server": `${which} is not a member of this ensemble`,
     "no-voter": `${which} is an observer, and cannot lead`,
     "not-in-sync": `${which} is down, or is not in sync with the leader`,
     unreachable: `${which} cannot be reached at its quorum port: see 'ensemble status'`,

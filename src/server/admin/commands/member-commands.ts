@@ -74,7 +74,7 @@ function learnersOf({ replica: { peer } }: ServerParts) {
     }));
 }
 
-/** Returns how much of the room for data is used; null unless this server leads and guards. */
+/** Returns data capacity usage; null unless this is the leader and the memory guard is on. */
 function roomOf({ memory: { room } }: ServerParts) {
   if (room === undefined) return null;
   return {

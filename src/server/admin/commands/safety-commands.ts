@@ -36,5 +36,5 @@ async function reportSafety({ facts }: CommandContext): Promise<CommandResult<"s
   await facts.fileWatch.search();
   await facts.parts?.clients.inheritance.openHeirs.search();
   if (facts.parts !== undefined) return { data: { findings: readFindings(facts, facts.parts) } };
-  return { statusCode: 503, data: { error: "The server is still reading its disk" } };
+  return { statusCode: 503, data: { error: "The server is still loading its data" } };
 }

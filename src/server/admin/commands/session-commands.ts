@@ -1,7 +1,7 @@
 /**
  * The admin commands `sessions` and `POST end_session`, which ZooKeeper lacks. Like `connections`
  * and `dump`, `sessions` shows ids, addresses and ephemeral paths to any caller. Like `accounts`,
- * it shows identities only to a caller with the rights of the root node.
+ * it shows identities only to a caller with all permissions on `/`.
  */
 import { setTimeout as delay } from "node:timers/promises";
 import { SESSION_ORDERS, formatHex, type ListedSession } from "../../../wire/index.ts";
@@ -124,7 +124,7 @@ export async function endSession(
     return { statusCode: 404, data: { error } };
   }
   if (leadership.isChanging) {
-    return { statusCode: 409, data: { error: "The leadership is being handed over: try again" } };
+    return { statusCode: 409, data: { error: "Leadership transfer in progress: try again" } };
   }
   const ephemerals = facts.tree.ephemeralCountOf(id);
   const isGlobal = facts.tree.globalSessions.has(id);
@@ -133,7 +133,7 @@ export async function endSession(
   // Without a quorum, the tree also holds uncommitted transactions.
   while (sessions.knows(id) || (isGlobal && !facts.replica.isServing)) {
     if (facts.clock.monotonicMs() > endMs) {
-      const error = `No quorum has confirmed the end within ${END_MS_MAX} ms; it may still come`;
+      const error = `The session close was not committed within ${END_MS_MAX} ms; it may still be`;
       return { statusCode: 503, data: { error } };
     }
     await delay(LOOK_EVERY_MS);

@@ -12,8 +12,8 @@ import { RateLimiter } from "../rate-limiter.ts";
 import type { AdminCommand, CommandContext, CommandResult } from "./admin-command.ts";
 
 export const NO_RESTORE =
-  "A running server does not take a snapshot to restore from: stop all servers of the ensemble, " +
-  "and use 'ensemble restore'. 'ensemble docs operate/restore' has the steps";
+  "Cannot restore a snapshot into a running server: stop all servers of the ensemble, and use " +
+  "'ensemble restore'. 'ensemble docs operate/restore' has the steps";
 
 /** Creates the commands, with a rate limiter of their own. */
 export function createSnapshotCommands(

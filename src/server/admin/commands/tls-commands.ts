@@ -15,7 +15,7 @@ export function createTlsCommands(): AdminCommand[] {
   const reportMembers = async ({ facts }: CommandContext): Promise<CommandResult> => {
     const { quorum } = facts.tls;
     if (quorum === null) {
-      const error = "This server has no TLS for other servers: set portUnification or sslQuorum";
+      const error = "Quorum TLS is not enabled on this server: set portUnification or sslQuorum";
       return { statusCode: 409, data: { error } };
     }
     const { servers } = facts.parts?.ensemble.active ?? facts.config;
@@ -37,7 +37,7 @@ export function findTlsWarnings({ tls, gate }: ServerFacts): ReadinessCause[] {
   const warnings: ReadinessCause[] = [];
   for (const { use, refusal, flaws } of tls.all) {
     if (refusal !== null) {
-      const message = `The changed files for ${use} TLS cannot be used: ${refusal}`;
+      const message = `Failed to reload the ${use} TLS files: ${refusal}`;
       warnings.push({ code: "tls-files-refused", message });
     }
     for (const { message } of flaws) {
@@ -46,12 +46,15 @@ export function findTlsWarnings({ tls, gate }: ServerFacts): ReadinessCause[] {
   }
   if (tls.quorum?.settings.dialsTls === true && gate.plainLinks.length > 0) {
     const advice = "Set sslQuorum on all servers, then transfer the leadership";
-    warnings.push({ code: "plain-links", message: `Links without TLS are open. ${advice}` });
+    warnings.push({
+      code: "plain-links",
+      message: `Plaintext peer connections are open. ${advice}`,
+    });
   }
   return warnings;
 }
 
-/** Returns what an operator needs to change modes and authorities in a safe order. */
+/** Returns what the operator needs to change TLS modes and rotate CAs in a safe order. */
 export function summariseTls({ tls: { quorum, client }, gate }: ServerFacts) {
   const fingerprintsOf = ({ files }: Credentials) => ({
     certificate: files.own.fingerprint256,
