@@ -115,7 +115,7 @@ export class Configurations {
   see(next: Membership): void {
     if (!this.isChangeable || next.version <= this.newest.version) return;
     if (!this.canSee(next)) {
-      throw new QuorumConfigError(`at most ${VOTERS_MAX} voters in the old and the new together`);
+      throw new QuorumConfigError(`at most ${VOTERS_MAX} old and new voters combined`);
     }
     if (this.#lastSeen !== undefined) this.activate(this.#lastSeen);
     this.#setLastSeen(next);
@@ -127,8 +127,8 @@ export class Configurations {
   }
 
   /**
-   * Adapts to a log that was cut or replaced. `inState` is the newest configuration left in it; the
-   * one seen before may be gone.
+   * Adapts to a log that was truncated or replaced. `inState` is the newest configuration left in
+   * it; the one seen before may be gone.
    */
   historyReplaced(inState: Membership): void {
     const seen = this.#lastSeen;
@@ -149,7 +149,7 @@ export class Configurations {
     const wasSeen = this.#lastSeen;
     if (wasSeen !== undefined && wasSeen.version <= next.version) this.#lastSeen = undefined;
     this.#voters = this.#reckon();
-    logger.info("A configuration is in force", {
+    logger.info("Configuration activated", {
       version: formatHex(next.version),
       voters: next.voters,
       observers: next.observers,
@@ -168,7 +168,7 @@ export class Configurations {
     return next !== undefined && this.activate(next);
   }
 
-  /** Notes a proposed configuration that came with a vote. Returns false unless it is news. */
+  /** Records a proposed configuration from a vote. Returns whether it was new. */
   hear(text: string | null): boolean {
     const known = this.#heard ?? this.newest;
     const next = this.#readVote(text, known);

@@ -19,7 +19,7 @@ export function identityConflict(
   const { ensembleId, isIdSettled } = volume;
   if (ensembleId === null || theirs === undefined || theirs === ensembleId) return undefined;
   return isIdSettled
-    ? `It is of ensemble '${theirs}', and this server's disk of ensemble '${ensembleId}'`
+    ? `It belongs to ensemble '${theirs}', but this server's disk belongs to '${ensembleId}'`
     : undefined;
 }
 

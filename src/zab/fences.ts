@@ -12,7 +12,7 @@
 import { FENCED_MAX } from "../wire/index.ts";
 import { saveVolume, type PeerContext } from "./peer-context.ts";
 
-/** Whether an incarnation must stay out. A server that names none cannot be fenced. */
+/** Whether an incarnation is fenced. A server that reports none cannot be fenced. */
 export function isFenced({ volume }: PeerContext, incarnation: string | undefined): boolean {
   return incarnation !== undefined && volume.fenced?.includes(incarnation) === true;
 }

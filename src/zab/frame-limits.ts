@@ -75,7 +75,7 @@ export class FrameLimits {
     this.#findLeast();
   }
 
-  /** Drops the limit of a learner that has left and is no member. */
+  /** Drops the limit of a learner that has left and is not a member. */
   forget(sid: bigint): void {
     if (this.#ofLearners.delete(sid)) this.#findLeast();
   }

@@ -56,7 +56,7 @@ export class MemoryLimits {
     }
   }
 
-  /** Drops the limit of a learner that has left and is no member. */
+  /** Drops the limit of a learner that has left and is not a member. */
   forget(sid: bigint): void {
     if (sid !== this.#sid) this.#known.delete(sid);
   }

@@ -54,7 +54,7 @@ export interface PeerContext {
   currentEpoch: number;
   /** See `PeerDisk.shownEpoch`; 0 once a leader has answered. */
   shownEpoch: number;
-  /** The disk's record about itself, even if it is not durable yet. */
+  /** The volume metadata, even if it is not durable yet. */
   volume: VolumeRecord;
   /** The newest transaction that is known to be committed, as of the end of the last service. */
   committedZxid: bigint | undefined;
@@ -66,15 +66,15 @@ export interface PeerContext {
   refused: { readonly leader: bigint; readonly untilMs: number } | undefined;
   readonly newEnsembleId: string | undefined;
   readonly newHistoryId: string | undefined;
-  /** Why the last leader found cannot be followed, if this will not pass by itself. */
+  /** Why the last leader found cannot be followed, if the cause is permanent. */
   rejection: Rejection | undefined;
   /** Whether learners can connect to this server. */
   isReachable: boolean;
-  /** Returns why this server should not be given the lead, as far as its disk and its tree go. */
+  /** Returns why its disk or its tree makes this server ineligible for leadership. */
   findIneligibility: () => Ineligibility | undefined;
   /** Limits how often this server, as a leader, steps down for a server of a later epoch. */
   readonly renewals: RenewalPace;
-  /** What the leader's PINGs tell of the voters' settings. The core only passes it on. */
+  /** The voters' settings, as the leader's PINGs report them. The core only relays them. */
   readonly told: { inheritance: ServerExtensions["inheritance"] };
   /** Time of the current input. */
   nowMs: number;
@@ -90,7 +90,7 @@ export interface Rejection {
   readonly reason: string;
 }
 
-/** The server that a leader wants to be elected after a hand-over. */
+/** The server that a leader wants to be elected after a leadership transfer. */
 export interface Successor extends Candidate {
   /** Voters that are expected to take part; when all of them agree, the election is decided. */
   readonly voters: readonly bigint[];
@@ -112,8 +112,9 @@ export interface RoleMachine {
   /** The reason why the role is over, once it is. The peer then looks for a leader. */
   readonly endReason: string | undefined;
   /**
-   * Set when the role ends in a hand-over: everything is committed, and nothing more happens. The
-   * role keeps serving until its deliveries are handed out, so that clients get their answers.
+   * Set when the role ends in a leadership transfer: everything is committed, and nothing more
+   * happens. The role keeps serving until its deliveries are handed out, so that clients get their
+   * answers.
    */
   readonly successor: Successor | undefined;
   /** The next leader (possibly this server) by a reconfiguration, without an election. */
@@ -148,7 +149,7 @@ export function enterEpoch(context: PeerContext, epoch: number): DiskOp {
   return startDiskOp(context, { seq: context.outbox.nextSeq(), kind: "current-epoch", epoch });
 }
 
-/** Changes the disk's record about itself. */
+/** Updates the volume metadata. */
 export function saveVolume(context: PeerContext, changes: Partial<VolumeRecord>): DiskOp {
   context.volume = { ...context.volume, ...changes };
   const { outbox, volume: record } = context;
@@ -156,10 +157,10 @@ export function saveVolume(context: PeerContext, changes: Partial<VolumeRecord>)
 }
 
 /**
- * Gives up the whole history, as if the disk were lost. The vote goes first, so that a crash leaves
- * no voter without its history. The accepted epoch stays.
+ * Discards the whole history, as if the disk were lost. The disk is marked incomplete first, so
+ * that a crash leaves no voter without its history. The accepted epoch stays.
  *
- * @param reason why a history is given up that is not damaged.
+ * @param reason why an intact history is discarded.
  */
 export function discardHistory(context: PeerContext, reason?: string): void {
   saveVolume(context, { isIncomplete: true });

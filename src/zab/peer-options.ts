@@ -81,7 +81,7 @@ export interface PeerDisk {
 
 export interface PeerOptions {
   readonly sid: bigint;
-  /** What tells this server from others of its id, so that it can be fenced. @default none */
+  /** Distinguishes servers that share an id, for fencing. @default none */
   readonly incarnation?: string | undefined;
   /** The configuration in force: what `active-config` made durable, if newer than the files. */
   readonly membership: Membership;

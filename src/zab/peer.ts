@@ -233,10 +233,10 @@ export class Peer {
     this.#settle();
   }
 
-  /** Gives up role and history, to get a leader's. Call it only if a quorum has another tree. */
+  /** Drops role and history to resynchronise. Call only if the tree diverged from the quorum's. */
   discardHistory(): void {
     this.#diskOps.record(this.#role);
-    this.#leaveRole("A quorum has another tree");
+    this.#leaveRole("The data has diverged from the quorum");
     discardHistory(this.#context);
     this.#settle();
   }
@@ -250,7 +250,7 @@ export class Peer {
   receiveNotification(from: bigint, notification: Notification): void {
     if (this.#isFenced()) return;
     if (from === this.leaderSid && this.#search.isGivenUp(notification, this.joinIdleMs))
-      this.stepDown("The leader has given up");
+      this.stepDown("The leader stepped down");
     if (this.#role === undefined) {
       this.#search.receive(from, notification);
     } else {
@@ -367,14 +367,14 @@ export class Peer {
   #settle(): void {
     this.#diskOps.record(this.#role);
     if (this.#enforced !== this.#context.volume.fenced) this.#enforceFences();
-    // A reconfiguration may have given an only voter company.
+    // A reconfiguration may have added voters to a sole voter.
     if (this.#context.volume.branch?.isAlone === true && this.isServing)
       settleHistory(this.#context);
     const { endReason, successor } = this.#role ?? {};
     if (endReason !== undefined) {
       this.#leaveRole(endReason);
     } else if (successor !== undefined && this.#outbox.pending.deliver.length === 0) {
-      this.#leaveRole("The leader hands over", successor);
+      this.#leaveRole("Leadership transfer", successor);
     }
     if (this.#role === undefined && !this.#isFenced()) {
       if (this.#diskOps.length === 0) this.#search.giveWay();
@@ -393,11 +393,11 @@ export class Peer {
     const context = this.#context;
     this.#enforced = context.volume.fenced;
     if (isFenced(context, context.incarnation)) {
-      const reason = "This server was replaced while it was away, and takes part no more";
+      const reason = "This server was replaced while it was unreachable, and is now fenced";
       context.rejection = { code: "fenced", reason };
       this.#leaveRole(reason);
     } else if (this.#role instanceof Leader && !this.#role.isServing) {
-      this.#leaveRole("A server that is fenced now may have accepted the epoch");
+      this.#leaveRole("A newly fenced server may have accepted the epoch");
     }
     for (const { link, incarnation } of [...(this.#learnerHost()?.learners() ?? [])]) {
       if (!isFenced(context, incarnation)) continue;
@@ -518,7 +518,7 @@ function createContext(options: PeerOptions, outbox: Outbox): PeerContext {
   };
 }
 
-/** A leader proposes only when all before its epoch is committed. */
+/** A leader proposes only after everything from earlier epochs is committed. */
 function findCommitted(recent: readonly Run[], saved: bigint | undefined): bigint | undefined {
   const epoch = zxidEpoch(recent.at(-1)?.last ?? 0n);
   const earlier = recent.findLast(({ last }) => zxidEpoch(last) < epoch)?.last;

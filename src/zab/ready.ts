@@ -59,12 +59,12 @@ export type DiskOp =
     }
   /**
    * Set history and current epoch aside, and empty the state. Answer with `replaced` and -1. With a
-   * `reason`, the history is not damaged, but given up.
+   * `reason`, the history is not corrupt, but given up.
    */
   | { readonly seq: number; readonly kind: "discard"; readonly zxid: -1n; readonly reason?: string }
   | { readonly seq: number; readonly kind: "accepted-epoch"; readonly epoch: number }
   | { readonly seq: number; readonly kind: "current-epoch"; readonly epoch: number }
-  /** Save the disk's record about itself. */
+  /** Save the volume metadata. */
   | { readonly seq: number; readonly kind: "volume"; readonly record: VolumeRecord }
   /**
    * Save the configuration that is in force: `PeerOptions.membership` must be this one at the next
@@ -119,7 +119,7 @@ export interface LogPlace {
 export type Role = "looking" | "following" | "leading" | "observing";
 
 /**
- * Why a learner is odd:
+ * Why a learner is reported:
  * - `joiner`, `stranger`: it is not in the membership. A joiner is served, because it may be added
  *   later; a stranger is not.
  * - `duplicate`: it has the id of another server that is healthy.
@@ -154,7 +154,7 @@ export type PeerEvent =
    * data, and send no more requests after it.
    */
   | { readonly kind: "hold"; readonly answer: Buffer | null }
-  /** On a leader or learner: the hand-over has failed; requests may continue. */
+  /** On a leader or learner: the leadership transfer has failed; requests may continue. */
   | { readonly kind: "release" }
   /**
    * A reconfiguration ends the role, which still serves. A learner waits until the driver calls
@@ -173,7 +173,7 @@ export type PeerEvent =
   | { readonly kind: "touched"; readonly sid: bigint; readonly data: Buffer }
   /** On a leader or observer master: a learner has passed the checks, and is told the epoch. */
   | { readonly kind: "learner-admitted"; readonly link: LinkId; readonly sid: bigint }
-  /** An odd learner has connected. All but joiners are refused. */
+  /** An unexpected learner has connected. All but joiners are rejected. */
   | {
       readonly kind: "odd-learner";
       readonly oddity: LearnerOddity;
@@ -212,7 +212,7 @@ export type PeerEvent =
     };
 
 /**
- * Why a learner's link was closed: the learner reads too little, is silent, has connected again, or
+ * Why a learner's link was closed: the learner reads too slowly, is silent, has connected again, or
  * breaks the protocol.
  */
 export type DropCause = "overfull" | "silent" | "replaced" | "protocol";
@@ -259,7 +259,7 @@ export class Outbox {
   #seq = 0;
   #readyCount = 0;
 
-  /** How many `Ready` were handed out. Two inputs with the same number leave in one. */
+  /** How many `Ready` were handed out. Inputs that see the same count share one `Ready`. */
   get readyCount(): number {
     return this.#readyCount;
   }

@@ -141,7 +141,9 @@ function playStory(apache: Program): void {
     await useMembers(group.ids);
     await group.stop([OURS]);
     await writeMany(one, "/missed-by-ours");
-    expect(await logOfStart("ensemble", OURS)).toMatch(/History is cut or replaced.*"type":15/u);
+    expect(await logOfStart("ensemble", OURS)).toMatch(
+      /Truncating or replacing history.*"type":15/u,
+    );
     await useMembers(group.ids);
   });
 
@@ -218,7 +220,9 @@ function playStory(apache: Program): void {
     expect(await leaveUncommitted("ensemble")).toBe(OURS);
     // ZooKeeper truncates a log only while nothing has been proposed in the new epoch. Otherwise it
     // sends everything.
-    expect(await logOfStart("ensemble", OURS)).toMatch(/History is cut or replaced.*"type":14/u);
+    expect(await logOfStart("ensemble", OURS)).toMatch(
+      /Truncating or replacing history.*"type":14/u,
+    );
     await expectCut();
   });
 

@@ -170,7 +170,7 @@ await describeWithPeers("Voters and observers of Apache 3.8, 3.9 and ours", inst
     await start(id);
     const log = group.logText(id, kindOf(id)).slice(before.length);
     if (kindOf(id) === "apache") expect(log).toContain(`Getting a ${how} from`);
-    else expect(log.includes("History is cut or replaced")).toBe(how === "snapshot");
+    else expect(log.includes("Truncating or replacing history")).toBe(how === "snapshot");
   }
 
   async function createOne(path: string): Promise<void> {

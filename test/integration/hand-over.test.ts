@@ -128,7 +128,7 @@ describe("The leadership of three servers", () => {
     for (const client of clients) await client.close();
     // A learner that was too slow to hold its clients' requests had to close their connections.
     const slow = ensemble.ids.flatMap((id) =>
-      ensemble.log(id).filter(({ message }) => message.startsWith("Learner is too slow")),
+      ensemble.log(id).filter(({ message }) => message.startsWith("Learner timed out in")),
     );
     expect(lost).toBeLessThanOrEqual(slow.length);
   });

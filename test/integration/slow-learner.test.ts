@@ -131,7 +131,7 @@ describe("A frozen follower", () => {
       const grownBytes = residentBytes(pid) - beforeBytes - 3000 * 8000;
       const isDropped = (): boolean =>
         servers.log(leader).some(({ message, reason }) => {
-          return message === "Dropping learner" && String(reason).startsWith("It takes too");
+          return message === "Dropping learner" && String(reason).startsWith("Too slow:");
         });
       await eventually("the frozen follower is dropped", isDropped, minute);
       const metrics = await askFourLetterWord("127.0.0.1", servers.clientPort(leader), "mntr");

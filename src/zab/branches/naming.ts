@@ -39,7 +39,7 @@ export function toldStanding(context: PeerContext): { readonly standing?: Standi
  * Names the history of a leader, before any learner hears of it.
  *
  * @param quorum the mask of the voters that choose its epoch.
- * @param voters what the other voters of its quorum have told of their histories.
+ * @param voters what the other voters of its quorum reported about their histories.
  */
 export function nameHistory(
   context: PeerContext,
@@ -57,14 +57,14 @@ export function nameHistory(
     const others = told.flatMap((one) => newOrigin(one)?.replaces ?? []);
     const empty = [...voters].flatMap(([one, { lastZxid }]) => (lastZxid <= 0n ? one : []));
     const restored = empty.reduce((all, one) => all & ~context.voters.bit(one), quorum);
-    // Only a restored majority is a consent to a loss. Empty disks do not make one.
+    // Only a restored majority authorises data loss. Empty disks do not count towards it.
     const isConsent = context.voters.isQuorum(restored, "epoch");
     const replaces = isConsent ? joinReplaces(...others, ...origin.replaces) : [];
     const joined = { ...origin, replaces };
     const branch = { ...volume.branch, isSettled: false, origin: joined };
     saveVolume(context, { historyId, branch });
   } else if (named?.branch !== undefined) {
-    // This server got the history from a leader that passes on no branch.
+    // This server got the history from a leader that sends no branch record.
     saveVolume(context, { historyId: named.historyId, branch: shared(named.branch) });
   } else {
     const mask = [sid, ...voters.keys()].reduce((all, one) => all | context.voters.bit(one), 0);
@@ -93,8 +93,8 @@ export function adoptHistory(
 }
 
 /**
- * Ends the consent to the loss of the replaced histories, once all members have the leader's. A
- * disk that comes with one of them later may have writes that nobody has given up.
+ * Revokes the consent to discard the replaced histories once all members have the leader's. A disk
+ * that shows up later with one of them may hold writes whose loss nobody accepted.
  */
 export function noteJoined(context: PeerContext, learners: Iterable<Learner>): void {
   if (!context.volume.branch?.origin?.replaces.length) return;
@@ -140,10 +140,11 @@ export function joinLate(context: PeerContext, { historyId, branch }: Standing):
   saveVolume(context, { isIncomplete: true, historyId, branch: branch && shared(branch) });
 }
 
-/** Sets the history aside, whose loss a person has accepted, to get a leader's. */
+/** Sets the history aside to resynchronise from a leader. An administrator accepted the loss. */
 export function giveWay(context: PeerContext, reason = "'ensemble rejoin' was run"): void {
   discardHistory(context, reason);
-  // An incomplete disk needs no promises, and a ZooKeeper leader never passes a restore's epoch.
+  // An incomplete disk need not keep its accepted epoch, and a ZooKeeper leader would never exceed
+  // the epoch of a restore.
   context.shownEpoch = Math.max(context.shownEpoch, context.acceptedEpoch);
   context.acceptedEpoch = 0;
   acceptEpoch(context, 0);

@@ -24,7 +24,7 @@ interface Heard {
 export class OtherVoters {
   readonly #context: PeerContext;
   readonly #heard = new Map<bigint, Heard>();
-  /** When this server gave up the lead, because no quorum had joined it in time. */
+  /** When this server last stepped down because no quorum joined it in time. */
   #ledInVainMs = -Infinity;
 
   constructor(context: PeerContext) {
@@ -40,7 +40,7 @@ export class OtherVoters {
 
   /** Notes the sender of a vote, and returns whether its vote counts. */
   hear(from: bigint, { standing: told, state, zxid, peerEpoch }: Notification): boolean {
-    // Of a server that tells nothing, only the history of its candidate is known.
+    // If the sender reports no standing, only its candidate's history is known.
     const standing = told ?? { lastZxid: zxid, currentEpoch: Number(peerEpoch) };
     const heard = { standing, state };
     if (this.#context.configs.isMember(from)) this.#heard.set(from, heard);
@@ -55,7 +55,7 @@ export class OtherVoters {
     return undefined;
   }
 
-  /** Whether another voter has brought more of the former history into this server's new branch. */
+  /** Whether another voter starts this server's new branch from a later recovery point. */
   get isOutranked(): boolean {
     if (newOrigin(this.#context.volume) === undefined) return false;
     const own = standingOf(this.#context);
@@ -63,8 +63,8 @@ export class OtherVoters {
   }
 
   /**
-   * Whether this server may stand for election. One whose history no quorum has seen waits for a
-   * quorum that fits it, because ZooKeeper servers would vote for any higher epoch.
+   * Whether this server may be a candidate. If no quorum has seen its history, it waits for a
+   * quorum of compatible voters, because ZooKeeper servers would vote for any higher epoch.
    */
   get mayStand(): boolean {
     const { volume } = this.#context;
@@ -83,7 +83,7 @@ export class OtherVoters {
     return heard === undefined || this.#fits(heard);
   }
 
-  /** Gives way to the leader of another branch if a person has decided so; returns whether. */
+  /** Yields to another branch's leader if an administrator authorised it. True if it did. */
   giveWay(): boolean {
     const context = this.#context;
     const isAccepted = context.volume.givesWay === true;
@@ -100,15 +100,15 @@ export class OtherVoters {
     const isServed = leader.branch?.isSettled === true && this.#isQuorum(serves, false);
     if (isServed && isLatecomer(own, leader)) joinLate(context, leader);
     else if (isServed && isReplaced(own, leader)) {
-      giveWay(context, `A quorum has replaced it by a ${leader.branch.origin?.cause ?? "branch"}`);
+      giveWay(context, `A quorum replaced it through a ${leader.branch.origin?.cause ?? "branch"}`);
     } else if (isAccepted) giveWay(context);
     else return false;
     return true;
   }
 
   /**
-   * A leader that nobody could join would win again. So it waits to hear the others, and leaves the
-   * election to them for `initLimit` if they are a quorum that has all it knows to be committed.
+   * A leader that nobody could join would be re-elected. So it first waits for votes, then
+   * withdraws for `initLimit` if the others form a quorum that has all its known commits.
    */
   #standsAside(): boolean {
     const { nowMs, timing, committedZxid = 0n } = this.#context;

@@ -50,7 +50,7 @@ export class Election {
   #round = 0n;
   #initial: Candidate = nobody;
   #proposal: Candidate = nobody;
-  /** This server's own history, and the server that a hand-over asked to vote for. */
+  /** This server's own history, and the server that a leadership transfer asked to vote for. */
   #own: Candidate = nobody;
   #wanted: Successor | undefined;
   /** Whether this server stood for election when the round began. */
@@ -116,8 +116,8 @@ export class Election {
 
   /**
    * Begins a new round with a vote for this server. The vote is for nobody if this server has no
-   * vote or does not stand. After a hand-over the vote is for the successor, unless this server has
-   * a longer history.
+   * vote or does not stand. After a leadership transfer the vote is for the successor, unless this
+   * server has a longer history.
    */
   start(own: Candidate, nowMs: number, successor?: Successor): void {
     const { voters, electors } = this.#context.configs;
@@ -127,7 +127,7 @@ export class Election {
     this.#expected = this.#wanted?.voters.filter((voter) => electors.has(voter)) ?? voters.sids;
     this.#settled.clear();
     this.#missed = 0;
-    // A new voter that was elected and is still new has found no quorum, and may never find one.
+    // A proposed voter that won and is still only proposed found no quorum, and may never find one.
     this.#isNarrow = this.#winner !== undefined && !electors.has(this.#winner.leader);
     this.#winner = undefined;
     this.#rebroadcastMs = this.#context.timing.rebroadcastMinMs;
@@ -171,7 +171,7 @@ export class Election {
     if (isChanging && nowMs >= this.#turnAtMs) this.#turn();
     else if (this.#mayStand() !== this.#stands || this.#isCandidateOut()) this.#beginRound();
     if (nowMs < this.#rebroadcastAtMs) return;
-    // Only a vote dials a peer again, and nobody tells a server of a decision that it has missed.
+    // Keep resending: only a vote redials a peer, and nobody announces a missed decision.
     const maxMs = Math.min(timing.rebroadcastMaxMs, timing.rebroadcastMinMs * PAUSE_GROWTH_MAX);
     this.#rebroadcastMs = Math.min(this.#rebroadcastMs * 2, maxMs);
     this.#broadcast();
@@ -227,7 +227,7 @@ export class Election {
 
   /** Brings a voter from an earlier round into this one. */
   #receiveEarlier(from: bigint, vote: Vote): void {
-    // Voters answer every vote of a server without a vote. If it answered back, this would not end.
+    // Voters reply to every vote from a non-voter. Replying back would loop forever.
     if (!this.#voters().has(this.#context.sid)) return;
     if (this.#hasCandidate()) this.reply(from, PeerState.looking, this.#ownVote());
     else if (this.#isBetter(vote, this.#proposal)) this.#propose(vote);
@@ -248,8 +248,8 @@ export class Election {
   }
 
   /**
-   * True if the target of a hand-over reports that it leads. A voter that is late needs no quorum
-   * to confirm this, because the former leader may have stopped and can no longer answer.
+   * True if the target of a leadership transfer reports that it leads. A voter that is late needs
+   * no quorum to confirm this, because the former leader may have stopped and can no longer answer.
    */
   #hasTakenOver(from: bigint, { state }: Vote): boolean {
     return from === this.#wanted?.leader && state === PeerState.leading;

@@ -13,12 +13,12 @@ import { Election, UNINITIALISED_ZXID } from "./election.ts";
 import type { Candidate, Vote } from "./vote.ts";
 
 /**
- * A server that has rejected its leader so often in a row, or has failed to join it for the same
- * reason, then pauses between its tries. They would otherwise fill its own log and the leader's.
+ * A server backs off after this many consecutive rejections of its leader, or identical join
+ * failures. Retries would otherwise flood its own log and the leader's.
  */
 const QUICK_REJECTIONS_MAX = 3;
 
-/** The roles in a row that have ended before they served. */
+/** Consecutive roles that ended before they served. */
 export interface FailedJoins extends Streak {
   /** The leader of the last one, which may be this server. */
   readonly leader: bigint;
@@ -47,11 +47,11 @@ export class RoleSearch {
     this.#election = new Election(context, this.#others);
   }
 
-  /** Why this server stays out, if another branch has a leader. */
+  /** Why this server cannot join, if another branch has a leader. */
   get rejection(): Rejection | undefined {
     const leader = this.#others.otherLeader?.sid;
     if (leader === undefined) return undefined;
-    const reason = `Server ${leader} leads another history. 'ensemble status' names the choices`;
+    const reason = `Server ${leader} leads a diverged history. Run 'ensemble status' for options`;
     return { code: "other-branch", reason };
   }
 
@@ -126,7 +126,7 @@ export class RoleSearch {
     return joinIdleMs > timing.tickMs || (this.#found.hasClaimed && !hasServed);
   }
 
-  /** Gives way to another branch, if a person has decided so. Call it only with an idle disk. */
+  /** Yields to another branch if an administrator authorised it. The disk must be idle. */
   giveWay(): void {
     if (this.#others.giveWay()) this.#isElecting = false;
   }
@@ -178,14 +178,14 @@ export class RoleSearch {
     if (counts) return true;
     const { reason } = this.rejection ?? {};
     if (reason !== undefined && reason !== before?.reason) {
-      this.#context.logger.warn("The leader is refused", { leader: from, reason });
+      this.#context.logger.warn("Rejected the leader", { leader: from, reason });
     }
     return false;
   }
 
   #refuseLeader(leader: bigint, reason: string): void {
     const { rejection, logger } = this.#context;
-    if (rejection?.reason !== reason) logger.warn("The leader is refused", { leader, reason });
+    if (rejection?.reason !== reason) logger.warn("Rejected the leader", { leader, reason });
     this.#context.rejection = { code: "wrong-ensemble", reason };
   }
 

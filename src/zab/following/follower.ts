@@ -4,7 +4,7 @@
  *
  * Order at synchronisation; each step is durable before any server hears of the next:
  * 1. The epoch is accepted, then ACKEPOCH is sent.
- * 2. The history is cut or replaced.
+ * 2. The history is truncated or replaced.
  * 3. Transactions that the leader has committed are logged.
  * 4. currentEpoch is written, then NEWLEADER is acknowledged.
  * 5. Only then are proposals logged and acknowledged.
@@ -137,12 +137,12 @@ export class Follower implements RoleMachine {
     this.#dialler.tick();
     if (this.#phase === "active") {
       const silentMs = nowMs - this.#heardAtMs;
-      if (silentMs > timing.syncLimitTicks * timing.tickMs) this.#end("The leader is silent");
+      if (silentMs > timing.syncLimitTicks * timing.tickMs) this.#end("The leader timed out");
       else this.#master?.tick();
       return;
     }
     if (this.#progress.hasStalled) {
-      this.#end(`Joining the leader took too long, in ${this.#phase}`);
+      this.#end(`Timed out joining the leader during ${this.#phase}`);
     } else if (this.link !== undefined && this.#getsHistory() && this.#handshake.takesProgress) {
       this.#progress.tell(this.link);
     }
@@ -162,7 +162,7 @@ export class Follower implements RoleMachine {
     }
     this.#dialler.lose();
     if (this.#phase === "dialing" && this.#dialler.retry()) return;
-    this.#end("The link to the leader is gone");
+    this.#end("Lost the connection to the leader");
   }
 
   linkProgress(link: LinkId): void {
@@ -196,7 +196,7 @@ export class Follower implements RoleMachine {
       outbox.send(link, PacketType.ack, makeZxid(this.epoch, 0));
     } else if (op.kind === "volume") {
       if (this.#phase === "made-whole")
-        this.#end("The disk has all data: joining under its own id");
+        this.#end("Resynchronisation complete: rejoining as a full member");
     } else if (op.kind !== "active-config") {
       if (history.last === op.zxid) this.#release();
       else this.#joinAgain(link, history.last > op.zxid);
@@ -214,18 +214,18 @@ export class Follower implements RoleMachine {
 
   /**
    * Joins the same leader again, because the log does not end where the leader wanted it cut.
-   * Either the log lacks the transaction of that zxid, or it cannot be cut that far. This time the
-   * learner asks for something else.
+   * Either the log lacks the transaction of that zxid, or it cannot be truncated that far. This
+   * time the learner asks for something else.
    */
   #joinAgain(link: LinkId, wantsSnapshot: boolean): void {
     const { outbox, logger } = this.#context;
-    logger.info("Joining again, because the log was cut elsewhere", { wantsSnapshot });
+    logger.info("Rejoining: cannot truncate the log at the requested zxid", { wantsSnapshot });
     outbox.pending.closes.push(link);
     this.#dialler.lose();
     this.#phase = "dialing";
     this.#replacement = new HistoryReplacement(this.#context);
     this.#handshake.restart(wantsSnapshot);
-    if (!this.#dialler.retry()) this.#end("The leader cannot be followed");
+    if (!this.#dialler.retry()) this.#end("Cannot follow the leader");
   }
 
   #handle(packet: LinkPacket): void {
@@ -347,7 +347,7 @@ export class Follower implements RoleMachine {
     this.#master?.committed(run, designated);
     if (designated === undefined) return;
     const next = reconfiguration(run);
-    if (next === undefined) this.#end(`Transaction ${formatHex(zxid)} is no reconfiguration`);
+    if (next === undefined) this.#end(`Transaction ${formatHex(zxid)} is not a reconfig`);
     else this.#end(this.#reconfig.activate(next, designated, this.isServing));
   }
 
@@ -394,7 +394,7 @@ export class Follower implements RoleMachine {
     if (isHandOverPacket(packet) && this.#phase === "active") {
       this.#successor = receiveHandOver(packet, this.#context, this.newestZxid);
     } else if (isComparisonPacket(packet)) {
-      // A server whose disk has just become whole is in service only for its leader.
+      // Right after a full resync, the leader regards this server as serving before it is.
       if (!this.isServing || this.link === undefined) return;
       receiveComparison(this.#context, this.link, packet, this.#master?.learners());
     } else if (packet.type === PacketType.ping) {

@@ -1,5 +1,5 @@
 /**
- * Cuts a learner's history (TRUNC) or replaces it with a snapshot (SNAP), as its leader demands.
+ * Truncates the history (TRUNC) or replaces it with a snapshot (SNAP), as its leader demands.
  * Packets that arrive before the disk is done are held until then.
  */
 import { Fifo } from "../../base/index.ts";
@@ -21,7 +21,7 @@ export class HistoryReplacement {
   /** Begins to carry out TRUNC, or a SNAP that came on `link`. */
   begin(link: LinkId, { type, zxid }: LinkPacket): void {
     const { outbox, logger } = this.#context;
-    logger.info("History is cut or replaced", { type, zxid: formatHex(zxid) });
+    logger.info("Truncating or replacing history", { type, zxid: formatHex(zxid) });
     this.#isUnderWay = true;
     const seq = outbox.nextSeq();
     if (type === PacketType.trunc) {

@@ -31,8 +31,8 @@ import type { LinkId } from "../ready.ts";
 /** Returns why this server cannot follow even a renewed epoch (decision 0010). */
 function laterHistory(currentEpoch: number, leaderEpoch: number): Rejection {
   const reason =
-    `Its epoch is ${leaderEpoch}, and this server holds a history of epoch ${currentEpoch}: ` +
-    "that leader is about to end, or a majority of the voters has lost its disks since";
+    `Its epoch is ${leaderEpoch}, but this server has data from epoch ${currentEpoch}: ` +
+    "either that leader is stale, or a majority of the voters have since lost their disks";
   return { code: "later-history", reason };
 }
 
@@ -44,7 +44,7 @@ export class JoinHandshake {
   #history: Pick<Standing, "historyId" | "branch"> = {};
   #takesProgress = false;
   #ackEpochBody: Buffer | undefined;
-  /** Whether only a snapshot will do, because the log could not be cut where this leader wanted. */
+  /** Whether a snapshot is required, because the log could not be truncated as requested. */
   #wantsSnapshot = false;
 
   constructor(context: PeerContext, leader: bigint) {
@@ -125,11 +125,11 @@ export class JoinHandshake {
     const conflict = identityConflict(this.#context, this.#ensembleId);
     if (conflict !== undefined) {
       this.#context.rejection = { code: "wrong-ensemble", reason: conflict };
-      return `Leader ${this.#leader} cannot be followed. ${conflict}`;
+      return `Cannot follow leader ${this.#leader}. ${conflict}`;
     }
     const own = standingOf(this.#context);
     if (standing !== undefined && !mayFollow(own, standing)) {
-      return `Leader ${this.#leader} has another history`;
+      return `Leader ${this.#leader} has a diverged history`;
     }
     addFences(this.#context, info.fenced);
     if (isFenced(this.#context, this.#context.incarnation)) return "This server is fenced";
@@ -147,7 +147,7 @@ export class JoinHandshake {
     const body = Buffer.alloc(4);
     // In a new epoch the leader relies on the reported history, so it must be the true one.
     if (this.#epoch > acceptedEpoch) this.#wantsSnapshot = false;
-    // In a new branch, the leader that has brought more of the former history is not behind.
+    // In a new branch, a leader that starts from a later point in the old history is not behind.
     const reported = standing !== undefined && isLater(standing, own) ? 0 : currentEpoch;
     // -1, because a server that accepted the epoch before must not be counted for it a second time.
     body.writeInt32BE(this.#epoch === acceptedEpoch ? -1 : reported, 0);
@@ -160,7 +160,7 @@ export class JoinHandshake {
   /** Returns the reason if the leader's DIFF, TRUNC or SNAP must be refused. */
   refuseSync({ type, zxid }: QuorumPacket): string | undefined {
     if (this.#wantsSnapshot && type !== PacketType.snap) {
-      return "The leader offers no snapshot, and nothing else will do";
+      return "A snapshot is required, but the leader did not send one";
     }
     if (type === PacketType.diff) return undefined;
     const { committedZxid, lostZxid, history } = this.#context;
@@ -181,22 +181,22 @@ export class JoinHandshake {
   }
 
   /**
-   * Checks the zxid at which the leader wants to cut or replace the history. Returns the reason if
-   * that would lose a committed transaction. This needs nothing from the leader.
+   * Checks the zxid at which the leader wants to truncate or replace the history. Returns the
+   * reason if that would lose a committed transaction. This needs nothing from the leader.
    */
   #refuseCut(zxid: bigint, committedZxid: bigint | undefined): string | undefined {
     const { nowMs, timing } = this.#context;
     if (committedZxid === undefined || zxid >= committedZxid) return undefined;
     const reason =
       `It lacks the transactions after ${formatHex(zxid)} up to ${formatHex(committedZxid)}, ` +
-      "which were committed. 'ensemble status' names the choices";
+      "which were committed. Run 'ensemble status' for options";
     const untilMs = nowMs + timing.initLimitTicks * timing.tickMs;
     this.#context.refused = { leader: this.#leader, untilMs };
     this.#refuse({ code: "lost-writes", reason });
-    return `Leader ${this.#leader} cannot be followed. ${reason}`;
+    return `Cannot follow leader ${this.#leader}. ${reason}`;
   }
 
-  /** Stays out, unless a person has accepted the loss of this server's history. */
+  /** Rejects the leader, unless an administrator accepted the loss of this server's history. */
   #refuse(rejection: Rejection): void {
     if (this.#context.volume.givesWay === true) giveWay(this.#context);
     else this.#context.rejection = rejection;

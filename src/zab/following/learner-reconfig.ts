@@ -68,7 +68,7 @@ export class LearnerReconfig {
     if (configs.voters.mayLead(designated)) this.#designated = designated;
     const reason = isSamePart
       ? "The new configuration names another leader"
-      : "This server has another part in the new configuration";
+      : "This server has a different role in the new configuration";
     if (!isServing || !leavesGently) return reason;
     outbox.pending.events.push({ kind: "leaving", keepsLeader, reason });
     return undefined;

@@ -1,6 +1,6 @@
 /**
- * Handles the packets of a hand-over on a learner in service. Only Ensemble leaders send them (see
- * `hand-over.ts`).
+ * Handles the packets of a leadership transfer on a learner in service. Only Ensemble leaders send
+ * them (see `hand-over.ts`).
  */
 import {
   JuteReader,
@@ -12,13 +12,14 @@ import {
 } from "../../wire/index.ts";
 import type { PeerContext, Successor } from "../peer-context.ts";
 
-/** Whether a packet belongs to a hand-over. */
+/** Whether a packet belongs to a leadership transfer. */
 export function isHandOverPacket({ type }: QuorumPacket): boolean {
   return type >= PacketType.hold && type <= PacketType.sessionMoved;
 }
 
 /**
- * Handles a packet of a hand-over. Returns the next leader if the packet ends the leader's reign.
+ * Handles a packet of a leadership transfer. Returns the next leader if the packet ends the
+ * leadership.
  *
  * @param newestZxid the newest transaction that the leader has sent.
  * @throws WireError when the packet is invalid.
@@ -33,7 +34,7 @@ export function receiveHandOver(
     const { target, voters } = decodeHandOver(data);
     // A vote for the target claims its history: this server must have the same, all of it decided.
     if (zxid !== history.last || zxid !== newestZxid) {
-      throw new WireError("bad-value", "Cannot take HANDOVER: its history is not the one here");
+      throw new WireError("bad-value", "HANDOVER zxid does not match the local history");
     }
     return { leader: target, zxid, peerEpoch: BigInt(currentEpoch), voters };
   }

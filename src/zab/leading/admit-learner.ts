@@ -72,7 +72,7 @@ export function admitLearner(learner: Learner, packet: QuorumPacket, parts: Part
   return true;
 }
 
-/** Reports an odd learner, and closes its link. */
+/** Reports a rejected learner, and closes its link. */
 export function refuseLearner(
   { link, sid }: Learner,
   oddity: LearnerOddity,
@@ -129,7 +129,7 @@ function explainRefusal(
   const send = (reason: string): void => {
     outbox.send(link, PacketType.refusal, 0n, Buffer.from(reason, "utf8"));
   };
-  if (oddity === "duplicate") send(`the id ${sid} is in use: leave out --id, or give another`);
+  if (oddity === "duplicate") send(`the id ${sid} is in use: omit --id or choose another`);
   else if (oddity === "stranger") send("it has neither reconfigEnabled nor ensemble.joiners");
 }
 

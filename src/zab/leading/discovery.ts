@@ -49,7 +49,7 @@ export class Discovery {
   #acceptedEpochMax: number;
   /** Voters that reported their accepted epoch; later, those that accepted the chosen one. */
   #votes: number;
-  /** What the voters that choose the epoch have told of their histories. */
+  /** What the voters that choose the epoch reported about their histories. */
   readonly #standings = new Map<bigint, Standing>();
 
   constructor(context: PeerContext) {

@@ -1,12 +1,12 @@
 /**
  * Hands the leadership over to another server (decision 0007). The leader asks learners that
- * know hand-overs to send no more requests, and completes those that they had already sent. It
- * hands over when nothing is left to commit, the target has everything on disk, and the target and
- * a quorum have shown that they can begin a new epoch.
+ * know leadership transfers to send no more requests, and completes those that they had already
+ * sent. It hands over when nothing is left to commit, the target has everything on disk, and the
+ * target and a quorum have shown that they can begin a new epoch.
  *
  * Requests are parked if they come from learners that were not asked, or did not answer in time. If
- * the hand-over succeeds they are dropped, because their links end with it. If it fails they are
- * handled in order.
+ * the leadership transfer succeeds they are dropped, because their links end with it. If it fails
+ * they are handled in order.
  *
  * This file does not decide who wins the next election: the notice only says whom to vote for.
  */
@@ -32,7 +32,7 @@ export type HandOverProblem =
   /** No voter is in sync. */
   | "no-candidate";
 
-/** Why a leader has given up a hand-over. An ineligibility is the target's. */
+/** Why a leader has given up a leadership transfer. An ineligibility is the target's. */
 export type HandOverFailure =
   | Ineligibility
   /** The target has gone, has not answered, or lacks transactions. */
@@ -66,7 +66,7 @@ function isCandidate(learner: Learner, configs: Configurations): boolean {
   return takesPart(learner, configs) && learner.ineligibility === undefined;
 }
 
-/** Whether a learner is seen to run. One that cannot be asked to hold must answer its PINGs. */
+/** Whether a learner is responsive. One that does not support HOLD must answer its PINGs. */
 function isAwake({ knowsHandOver, hold, pingsDue }: Learner): boolean {
   return knowsHandOver ? hold === "holding" : pingsDue <= 1;
 }
@@ -92,12 +92,12 @@ export class HandOver {
     this.#learners = learners;
   }
 
-  /** The server to elect next. Once it is set, this leader's reign is over: it proposes no more. */
+  /** The server to elect next. Once it is set, this leader proposes nothing more. */
   get successor(): Successor | undefined {
     return this.#successor;
   }
 
-  /** Why the last hand-over has not ended with a successor. */
+  /** Why the last leadership transfer has not ended with a successor. */
   get failure(): HandOverFailure {
     return this.#failure;
   }
@@ -111,8 +111,8 @@ export class HandOver {
   /**
    * Begins to hand over to `target`, or to any voter if it is undefined. Returns the problem if
    * that is impossible. Call only on a serving leader. Later the role ends with a successor, or a
-   * "release" event reports that the hand-over has failed. With `mayStay`, an only voter can name
-   * itself, to begin a new epoch.
+   * "release" event reports that the leadership transfer has failed. With `mayStay`, a sole voter
+   * can name itself, to begin a new epoch.
    */
   begin(target: bigint | undefined, mayStay = false): HandOverProblem | undefined {
     const { outbox, history, nowMs } = this.#context;
@@ -154,11 +154,11 @@ export class HandOver {
     if (ineligibility === undefined) return;
     if ((this.#target ?? learner.sid) === learner.sid) this.#failure = ineligibility;
     const fields = { learner: learner.sid, handicap: ineligibility };
-    this.#context.logger.warn("Learner cannot take the lead", fields);
+    this.#context.logger.warn("Learner is not eligible for leadership", fields);
   }
 
   /**
-   * Takes the hand-over as far as possible for now.
+   * Takes the leadership transfer as far as possible for now.
    *
    * @param committed the zxid up to which everything is answered; undefined if something is not.
    */
@@ -206,11 +206,11 @@ export class HandOver {
     return voters.isQuorum(mask, "liveness");
   }
 
-  /** Announces `target` as the next leader to the learners that know hand-overs. */
+  /** Announces `target` as the next leader to the learners that know leadership transfers. */
   #finish(target: Pick<Learner, "sid">): Successor {
     const { sid, configs, outbox, history, currentEpoch, logger } = this.#context;
     for (const { sid: learner, hold } of this.#learners.all()) {
-      if (hold === "asked") logger.warn("Learner is too slow for the hand-over", { learner });
+      if (hold === "asked") logger.warn("Learner timed out in leadership transfer", { learner });
     }
     const synced = [...this.#learners.all()].filter(({ stage }) => stage === "synced");
     const voters = [
@@ -224,7 +224,7 @@ export class HandOver {
     return { ...candidate, voters };
   }
 
-  /** Cancels the hand-over: learners may send requests again, and the parked ones are handled. */
+  /** Cancels the transfer: learners may send requests again, and the parked ones are handled. */
   #giveUp(): void {
     this.#isUnderWay = false;
     const { outbox, history } = this.#context;
@@ -251,8 +251,9 @@ export class HandOver {
   }
 
   /**
-   * Returns the learner with the highest id. Voters that take part in the hand-over vote for the
-   * target. All others vote for the highest id among equals, so the highest id has the best chance.
+   * Returns the learner with the highest id. Voters that take part in the leadership transfer vote
+   * for the target. All others vote for the highest id among equals, so the highest id has the best
+   * chance.
    */
   #best(level: readonly Learner[]): Learner | undefined {
     return level.reduce<Learner | undefined>(

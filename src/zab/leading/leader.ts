@@ -159,7 +159,7 @@ export class Leader implements RoleMachine, LearnerHost {
     this.#broadcast.propose(write);
     if (zxidCounter(this.newestZxid) < this.#context.counterMax) return;
     this.closeRun();
-    this.#end("The epoch's transaction counter is used up");
+    this.#end("The epoch's transaction counter is exhausted");
   }
 
   /** Logs and sends what was proposed so far. */
@@ -209,7 +209,7 @@ export class Leader implements RoleMachine, LearnerHost {
     }
     if (!this.isServing) {
       const isEpochOpen = this.epoch === 0;
-      if (isEpochOpen && this.#discovery.isExhausted) this.#end("No higher epoch is left");
+      if (isEpochOpen && this.#discovery.isExhausted) this.#end("Epoch numbers are exhausted");
       if (this.#quorumWait.isOver(isEpochOpen)) this.#end(`No quorum in ${this.#phase}`);
     }
     if (this.#phase !== "discovery") {
@@ -308,7 +308,7 @@ export class Leader implements RoleMachine, LearnerHost {
     else if (this.canPropose && stepsDownFor(this.#context, this, learner, epoch))
       this.#end(reason);
     else {
-      this.#context.logger.warn("Keeping out a server of a later epoch", { reason });
+      this.#context.logger.warn("Rejecting a server with a higher epoch", { reason });
       showEpoch(this.#context, learner, this.epoch);
     }
   }

@@ -1,9 +1,9 @@
 /**
- * How a leader treats slow learners. It drops a learner that reads too little. Two kinds of
+ * How a leader treats slow learners. It drops a learner that reads too slowly. Two kinds of
  * learners have to wait before they get a snapshot or missing transactions:
  * - Observers wait while too many other learners are getting theirs. The limits are ZooKeeper's by
  *   default. Voters never wait for others.
- * - Learners that were dropped for reading too little wait longer each time.
+ * - Learners that were dropped for reading too slowly wait longer each time.
  *
  * A waiting learner is not refused: it stays connected for as long as it is willing to wait.
  */
@@ -47,14 +47,14 @@ export class LearnerPacing {
     const max = this.#learners.isNeeded(learner) ? 4 * queuedBytesMax : queuedBytesMax;
     if (queuedBytes <= max) return;
     this.#pause(learner.sid);
-    this.#learners.drop(learner, `It takes too little: ${queuedBytes} bytes wait`, "overfull");
+    this.#learners.drop(learner, `Too slow: ${queuedBytes} bytes queued`, "overfull");
   }
 
   hasCaughtUp(sid: bigint): void {
     this.#pauses.delete(sid);
   }
 
-  /** Makes a server that read too little wait for a tick, and longer each time. */
+  /** Makes a server that read too slowly wait for a tick, and longer each time. */
   #pause(sid: bigint): void {
     const { nowMs, timing } = this.#context;
     const before = this.#pauses.get(sid)?.lengthMs;

@@ -52,7 +52,7 @@ export interface Learner {
   pingsDue: number;
   /** The newest round whose PING it has answered; 0 for none. */
   roundAnswered: number;
-  /** Whether it understands the packets of a hand-over. */
+  /** Whether it understands the packets of a leadership transfer. */
   knowsHandOver: boolean;
   /** Whether it understands the packets that compare trees. */
   comparesTrees: boolean;
@@ -224,7 +224,7 @@ export class LearnerTable {
    */
   answered(learner: Learner, { zxid, data }: QuorumPacket, newestZxid: bigint): boolean {
     if (learner.pingsDue === 0) {
-      this.drop(learner, "PING that nobody asked for");
+      this.drop(learner, "Unsolicited PING");
       return false;
     }
     learner.pingsDue -= 1;
@@ -292,7 +292,7 @@ export class LearnerTable {
       const ticks =
         isServing && learner.stage === "synced" ? timing.syncLimitTicks : timing.initLimitTicks;
       const isSilent = nowMs - learner.heardAtMs > ticks * timing.tickMs;
-      if (isSilent) this.drop(learner, "It is silent", "silent");
+      if (isSilent) this.drop(learner, "Timed out", "silent");
     }
   }
 }

@@ -126,7 +126,7 @@ export class ObserverMaster implements LearnerHost {
     const { context, learners } = this.#parts;
     if (!admitLearner(learner, packet, this.#parts)) return;
     // This server may lack what the observer once acknowledged: only the leader can restore it.
-    if (learner.isIncomplete) learners.drop(learner, "Its disk is not whole");
+    if (learner.isIncomplete) learners.drop(learner, "Its data is incomplete");
     else tellEpoch(learner, this.#epoch, context);
   }
 

@@ -70,7 +70,7 @@ export class Proposals {
     return this.runs();
   }
 
-  /** Drops the acknowledgements of `sid`: its log is being cut, so it has to log the runs again. */
+  /** Drops the ACKs of `sid`: its log is being truncated, so it must log the runs again. */
   withdraw(sid: bigint): void {
     this.#ackMarks.delete(sid);
   }

@@ -4,7 +4,7 @@
  * Before service, it waits while voters that could still complete the quorum make progress. In
  * service, it waits up to a tick if voters that are joining would restore the quorum, or if the
  * leader is new and voters may be about to join. Such a voter is often a moment away when another
- * one leaves, as the former leader does after a hand-over. An election would take longer.
+ * one leaves, as the former leader does after a leadership transfer. An election would take longer.
  */
 import type { PeerContext } from "../peer-context.ts";
 import type { Learner, LearnerTable } from "./learner-table.ts";

@@ -58,7 +58,8 @@ export function endSynchronisation(learner: Learner, { pacing }: LearnerParts): 
 function planFor(learner: Learner, { history, outbox }: PeerContext): SyncPlan | undefined {
   const { lastZxid, logPlace, link, wantsLog } = learner;
   if (logPlace === "asked") return undefined;
-  // A snapshot would hide from the learner that it loses committed transactions. It refuses a cut.
+  // A snapshot would hide the loss of committed transactions. Send TRUNC, which the learner
+  // rejects.
   const committed = learner.standing?.committedZxid ?? -1n;
   const shared = typeof logPlace === "object" ? logPlace?.position : history.before(lastZxid + 1n);
   if (shared !== undefined && shared < committed) return { kind: "trunc", zxid: shared, runs: [] };
