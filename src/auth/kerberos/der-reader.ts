@@ -1,6 +1,6 @@
 /**
- * Reads the part of DER (X.690) that Kerberos uses: nested values with tags of one byte. The bytes
- * come from strangers. So each tag and length is checked, and only the values asked for are parsed.
+ * Reads the subset of DER (X.690) that Kerberos uses: nested values with one-byte tags. The input
+ * is untrusted, so each tag and length is checked, and only the requested values are parsed.
  */
 import { isUtf8 } from "node:buffer";
 import { readDer, parseDerTime } from "../../base/index.ts";
@@ -63,7 +63,7 @@ export class DerValue {
 
   integer(): number {
     const body = this.body(Tag.integer);
-    if (body.length < 1 || body.length > 5) throw malformed("a number of 32 bits");
+    if (body.length < 1 || body.length > 5) throw malformed("a 32-bit integer");
     return body.readIntBE(0, body.length);
   }
 

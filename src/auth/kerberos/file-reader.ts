@@ -63,12 +63,12 @@ export class FileReader {
     return section;
   }
 
-  /** Reads a number without a sign. */
+  /** Reads an unsigned integer. */
   number(size: 1 | 2 | 4): number {
     return this.take(size).readUIntBE(0, size);
   }
 
-  /** Reads bytes that follow their length. */
+  /** Reads length-prefixed bytes. */
   counted(lengthSize: 2 | 4): Buffer {
     return this.take(this.number(lengthSize));
   }

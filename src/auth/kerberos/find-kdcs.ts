@@ -12,7 +12,7 @@ export interface KdcSearch {
 }
 
 const PATIENCE = { timeout: 2000, tries: 2 };
-/** The answers that say that a name has no such records. Others leave that open. */
+/** The codes that prove that a name has no such records. Other errors are inconclusive. */
 const NO_RECORDS = ["ENOTFOUND", "ENODATA", "EBADNAME"];
 
 /**
@@ -50,7 +50,7 @@ async function askDns(realm: string, { nameServers, signal }: KdcSearch): Promis
     // Some sites announce only UDP, although each KDC must serve TCP too.
     return inOrder(records.length > 0 ? records : await lookUp("udp"));
   } catch (cause) {
-    const reason = `the DNS does not tell the KDCs of ${realm} (${messageOf(cause)})`;
+    const reason = `DNS lookup failed for the KDCs of ${realm} (${messageOf(cause)})`;
     throw new KerberosError(reason, { cause, isTemporary: !(cause instanceof TypeError) });
   } finally {
     signal.removeEventListener("abort", cancel);

@@ -48,7 +48,7 @@ export function writeFlags(flags: number): Buffer {
 export function readFlags(checksum: DerValue): number {
   const bytes = checksum.field(1).bytes();
   if (checksum.field(0).integer() !== CHECKSUM_TYPE || bytes.length < FLAGS_OFFSET + 4) {
-    throw new KerberosError("expected the flags of GSS-API in the authenticator");
+    throw new KerberosError("expected GSS-API flags in the authenticator");
   }
   return bytes.readUInt32LE(FLAGS_OFFSET);
 }

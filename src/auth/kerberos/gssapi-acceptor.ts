@@ -64,7 +64,7 @@ export class GssapiAcceptor implements SaslAcceptor {
     const sequences = { initiator, acceptor: randomNumber() };
     const context = { key: Key.random(key.type), isAcceptorKey: true, sequences };
     this.#next = (message) => {
-      if (message.length > 0) throw new KerberosError("expected an empty answer to the proof");
+      if (message.length > 0) throw new KerberosError("expected an empty response to AP-REP");
       return this.#offer(context, user);
     };
     return { kind: "challenge", token: writeProof(request, context) };
@@ -72,7 +72,7 @@ export class GssapiAcceptor implements SaslAcceptor {
 
   #offer(context: Context, user: string): SaslStep {
     this.#next = (message) => {
-      // A buffer size and a name to act as follow. Both are ignored: the ticket names the user.
+      // A buffer size and an authorization id follow. Both are ignored: the ticket names the user.
       const choice = unwrap(context, "initiator", message);
       if (choice.length < 4 || choice[0] !== NO_LAYER) {
         throw new KerberosError("expected the client to choose no security layer (qop 'auth')");

@@ -37,7 +37,7 @@ export async function askKdcs(
       const reason = error instanceof KerberosError ? error.message : String(errnoOf(error));
       failures.push(`${kdc.text} (${reason})`);
       if (failures.length < kdcs.length) askNext();
-      else giveUp(`no KDC answers: ${failures.join(", ")}`);
+      else giveUp(`no KDC is reachable: ${failures.join(", ")}`);
     });
   };
   const timer = setInterval(askNext, PATIENCE_MS);
@@ -56,7 +56,7 @@ export async function askKdcs(
 async function askOne(kdc: KdcAddress, request: Buffer, signal: AbortSignal): Promise<DerValue> {
   const socket = createConnection({ host: kdc.host, port: kdc.port, signal });
   const timer = setTimeout(() => {
-    socket.destroy(new KerberosError(`silent for ${ANSWER_TIMEOUT_MS} ms`));
+    socket.destroy(new KerberosError(`timed out after ${ANSWER_TIMEOUT_MS} ms`));
   }, ANSWER_TIMEOUT_MS);
   const framed = Buffer.concat([Buffer.alloc(4), request]);
   framed.writeUInt32BE(request.length);
@@ -67,7 +67,7 @@ async function askOne(kdc: KdcAddress, request: Buffer, signal: AbortSignal): Pr
       bytes = Buffer.concat([bytes, chunk]);
       if (bytes.length < 4) continue;
       const length = bytes.readUInt32BE();
-      if (length > ANSWER_BYTES_MAX) throw new KerberosError("its answer is not Kerberos");
+      if (length > ANSWER_BYTES_MAX) throw new KerberosError("not a Kerberos response");
       if (bytes.length >= 4 + length) return readAnswer(bytes.subarray(4));
     }
     throw new KerberosError("it closed the connection");
@@ -78,7 +78,7 @@ async function askOne(kdc: KdcAddress, request: Buffer, signal: AbortSignal): Pr
 
 function readAnswer(bytes: Buffer): DerValue {
   const answer = new DerValue(bytes);
-  if (errorCodeOf(answer) === UNAVAILABLE) throw new KerberosError("it is out of service");
+  if (errorCodeOf(answer) === UNAVAILABLE) throw new KerberosError("service unavailable");
   return answer;
 }
 

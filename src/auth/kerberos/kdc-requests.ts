@@ -1,6 +1,6 @@
 /**
- * The two things that a client asks of a KDC (RFC 4120 §3.1, §3.3). A login gives it a granting
- * ticket. With that ticket it gets the tickets for services.
+ * The two KDC exchanges (RFC 4120 §3.1, §3.3). A login (AS) returns a ticket-granting ticket, with
+ * which the client requests service tickets (TGS).
  */
 import { DerValue } from "./der-reader.ts";
 import * as der from "./der-writer.ts";
@@ -25,7 +25,7 @@ import {
   type Ticket,
 } from "./records.ts";
 
-/** The way to the KDCs, and the clock. */
+/** The KDC transport and the clock. */
 export interface Kdc {
   readonly ask: (realm: string, request: Buffer) => Promise<DerValue>;
   readonly wallMs: () => number;
@@ -43,28 +43,28 @@ interface Order {
 }
 
 const PROOF_REQUIRED = 25;
-/** Types of the data that accompany a request (§7.5.2). */
+/** Types of pre-authentication data (§7.5.2). */
 const Proof = { ticket: 1, timestamp: 2, keyTypes: 19 } as const;
 const WRONG_KEY = "the key in the keytab is wrong or outdated";
 
 /** The usual refusals, by their codes (§7.5.9). */
 const REFUSALS: ReadonlyMap<number, string> = new Map([
   [1, "the client's account has expired"],
-  [6, "it does not know the client"],
-  [7, "it does not know the service"],
+  [6, "client not found in Kerberos database"],
+  [7, "server not found in Kerberos database"],
   [12, "its policy forbids it"],
-  [14, "it has no key of a requested AES type for one of them"],
+  [14, "the client or service has no key of a requested AES type"],
   [18, "the client's account is locked"],
   [23, "the client's password has expired"],
   [24, WRONG_KEY],
-  [PROOF_REQUIRED, "it wants a proof that the keys in the keytab cannot give"],
+  [PROOF_REQUIRED, "no key in the keytab supports the required pre-authentication"],
   [31, "it cannot decrypt the request"],
-  [32, "the granting ticket has expired"],
-  [37, "its clock differs too much from this machine's"],
-  [68, "it serves another realm"],
+  [32, "the ticket-granting ticket has expired"],
+  [37, "clock skew too great"],
+  [68, "wrong realm"],
 ]);
 
-/** Gets a granting ticket. @throws KerberosError */
+/** Gets a TGT. @throws KerberosError */
 export async function logIn(
   kdc: Kdc,
   { principal: client, keys: all }: LoginKeys,
@@ -87,7 +87,7 @@ export async function logIn(
   return readAnswer(await kdc.ask(client.realm, writeRequest(order, body, proof)), order);
 }
 
-/** Gets a ticket for a service, with a granting ticket for its realm. @throws KerberosError */
+/** Gets a ticket for a service, with a TGT for its realm. @throws KerberosError */
 export async function requestTicket(
   kdc: Kdc,
   granting: Ticket,
@@ -129,7 +129,7 @@ function writeRequest({ kind }: Order, body: Buffer, proof: Buffer | null): Buff
   return der.message(type, { 1: VERSION, 2: der.integer(type), 3: proof, 4: body });
 }
 
-/** Returns a key of a type that the KDC names in its demand for a proof. */
+/** Returns a key of a type that the KDC lists in its pre-authentication request. */
 function chooseKey(demand: DerValue, keys: readonly Key[]): Key | undefined {
   const data = demand.message(Message.error).optional(12);
   const hints = data === null ? [] : new DerValue(data.bytes()).items();
@@ -144,18 +144,18 @@ function readAnswer(answer: DerValue, { kind, client, service, nonce, keys }: Or
   const subject = `${what} as ${formatPrincipal(client)}`;
   const code = errorCodeOf(answer);
   if (code !== null) {
-    const reason = REFUSALS.get(code) ?? "its log has the reason";
-    throw new KerberosError(`the KDC refuses ${subject}: ${reason} (error ${code})`);
+    const reason = REFUSALS.get(code) ?? "see the KDC log";
+    throw new KerberosError(`the KDC rejected ${subject}: ${reason} (error ${code})`);
   }
   const reply = answer.message(Message[`${kind}Reply`]);
   const hint = kind === "login" ? `: ${WRONG_KEY}` : "";
-  const failure = `the KDC's answer about ${subject} cannot be decrypted${hint}`;
+  const failure = `the KDC response for ${subject} cannot be decrypted${hint}`;
   const opened = unseal(reply.field(6), keys, Usage[`${kind}Reply`], failure);
   // MIT's KDC marks both kinds of answer as the second kind (§5.4.2).
   const { loginReplyPart, ticketReplyPart } = Message;
   const part = opened.message(opened.isMessage(loginReplyPart) ? loginReplyPart : ticketReplyPart);
   if (part.field(2).integer() !== nonce) {
-    throw new KerberosError(`the KDC's answer about ${subject} belongs to another request`);
+    throw new KerberosError(`the KDC response for ${subject} belongs to another request`);
   }
   const granted = readPrincipal(part, 9);
   if (!isSameService(granted, service)) {

@@ -1,4 +1,4 @@
-/** The only error that this folder throws for bad input, missing files and refusals. */
+/** The only error that this directory throws for bad input, missing files and refusals. */
 import { SaslError } from "../sasl/mechanism.ts";
 
 /** A Kerberos login cannot succeed. The message is a reason, worded to follow a colon. */

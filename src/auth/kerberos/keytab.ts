@@ -31,7 +31,7 @@ export class Keytab {
    * Returns the AES keys that the file has now. It is small, so it is read each time: its time of
    * modification can miss a change.
    *
-   * @throws KerberosError when the file cannot be read, is damaged, or has no AES key.
+   * @throws KerberosError when the file cannot be read, is corrupt, or has no AES key.
    */
   read(): readonly KeytabEntry[] {
     const bytes = readNamedFile("keytab", this.#file);

@@ -1,4 +1,4 @@
-/** Reads `krb5.conf` with the files that it includes. It names the lines that are not obeyed. */
+/** Reads `krb5.conf` and its includes, and reports the lines that are ignored. */
 import { existsSync, readdirSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { errnoOf } from "../../base/index.ts";
@@ -16,7 +16,7 @@ export interface AllowedTypes {
 
 /** What a service demands of tickets. */
 export interface ServiceRules {
-  /** The most by which the clocks of two machines may differ. */
+  /** The maximum clock skew. */
   readonly skewMs: number;
   readonly sessionKeys: AllowedTypes;
 }
@@ -41,7 +41,7 @@ export const DEFAULT_RULES: ServiceRules & RequestRules = {
 
 const DEFAULT_FILE = "/etc/krb5.conf";
 const INCLUDE_DEPTH_MAX = 8;
-/** Files that include the next one several times multiply. */
+/** Repeated includes multiply the number of files at each level. */
 const FILES_MAX = 1000;
 const NAMED_LINES_MAX = 20;
 
@@ -139,7 +139,7 @@ export class Krb5Conf {
     if (line === undefined) return ALL_TYPES;
     const [types, source] = [parseKeyTypes(line.value), describe(line)];
     if (types.length > 0) return { types, source };
-    throw new KerberosError(`${source} names no type of AES, and no other is supported`);
+    throw new KerberosError(`${source} lists no AES encryption type; only AES is supported`);
   }
 
   #read(file: string, depth: number): void {
@@ -193,13 +193,13 @@ function splitRelation(line: string): [name?: string, value?: string] {
   return name === undefined ? [] : [name.trimEnd().replace(/(?<!^)\*$/u, ""), value.trimStart()];
 }
 
-/** Returns the files of an included folder, without the backups that editors leave. */
+/** Returns the files of an included directory, without the backups that editors leave. */
 function filesIn(folder: string): string[] {
   try {
     const names = readdirSync(folder).filter((name) => /^(?:[\w-]+|[^.].*\.conf)$/u.test(name));
     return names.sort().map((name) => join(folder, name));
   } catch (cause) {
-    const reason = `the included folder '${folder}' cannot be read (${String(errnoOf(cause))})`;
+    const reason = `includedir '${folder}' cannot be read (${String(errnoOf(cause))})`;
     throw new KerberosError(reason, { cause });
   }
 }

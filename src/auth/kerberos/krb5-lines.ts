@@ -39,7 +39,7 @@ interface Gap {
   readonly reason: string;
   /** The only role that the line concerns. */
   readonly role?: Role;
-  /** Whether a value asks for what happens anyway. */
+  /** Whether the value matches the built-in behaviour, so that no warning is needed. */
   readonly isMet?: (value: string) => boolean;
 }
 
@@ -47,9 +47,9 @@ const isOff = (value: string): boolean => parseFlag(value) === false;
 const isOn = (value: string): boolean => parseFlag(value) === true;
 const ONLY_AES: Gap = { reason: "only AES is supported", isMet: isOff };
 const AS_WRITTEN: Gap = { reason: "names are used as written", role: "client", isMet: isOff };
-const NO_ADDRESSES: Gap = { reason: "tickets name no addresses", role: "client", isMet: isOn };
+const NO_ADDRESSES: Gap = { reason: "tickets are addressless", role: "client", isMet: isOn };
 const OWN_RULES: Gap = {
-  reason: "the rules of security.auth_to_local name users",
+  reason: "security.auth_to_local maps principals to users",
   role: "service",
   isMet: (value) => value === "DEFAULT",
 };
@@ -66,7 +66,7 @@ const GAPS: ReadonlyMap<string, Gap> = new Map<string, Gap>([
   ["dns_canonicalize_hostname", AS_WRITTEN],
   ["dns_lookup_realm", { ...AS_WRITTEN, reason: "[domain_realm] gives the realm of a host" }],
   ["extra_addresses", NO_ADDRESSES],
-  ["http_anchors", { reason: "KDCs are not asked over HTTPS", role: "client" }],
+  ["http_anchors", { reason: "HTTPS KDC proxies are not supported", role: "client" }],
   ["kdc_timeout", { reason: "the next KDC is asked after half a second", role: "client" }],
   ["no_addresses", NO_ADDRESSES],
   ["noaddresses", NO_ADDRESSES],
@@ -82,7 +82,7 @@ export function gapOf({ path, value }: Line, role: Role): string | null {
   if ((section === "realms" ? QUIET_IN_REALMS : QUIET_DEFAULTS).includes(key)) {
     return valueProblem(key, value, role);
   }
-  const gap = GAPS.get(key) ?? { reason: "it is not known" };
+  const gap = GAPS.get(key) ?? { reason: "unknown setting" };
   return (gap.role ?? role) !== role || gap.isMet?.(value) === true ? null : gap.reason;
 }
 
@@ -95,7 +95,7 @@ function valueProblem(key: string, value: string, role: Role): string | null {
     return parseFlag(value) === null ? "expected true or false" : null;
   }
   if (key !== "kdc" || listOf(value).every((text) => parseKdc(text) !== null)) return null;
-  return "expected host[:port], because KDCs are asked over TCP";
+  return "expected host[:port], because KDCs are contacted over TCP";
 }
 
 export function listOf(value: string): string[] {

@@ -13,7 +13,7 @@ import { verifyRequest, type Service } from "./verify-request.ts";
 
 const SPNEGO = Buffer.from("06062b0601050502", "hex");
 
-/** The flags of a client that begins a SASL exchange with a proof of the server. */
+/** The flags of a client that begins a SASL exchange with mutual authentication. */
 const OF_EXCHANGE = GssFlag.mutual | GssFlag.sequence;
 
 /** @param nowMs - milliseconds since 1970 UTC. */

@@ -11,7 +11,7 @@ const OLD_FORMAT = 0x0503;
 /**
  * Returns the ticket with which the owner of a cache gets other tickets.
  *
- * @throws KerberosError when the cache is damaged, or the ticket is missing or has expired.
+ * @throws KerberosError when the cache is corrupt, or the ticket is missing or has expired.
  */
 export function findGrantingTicket(bytes: Buffer, file: string, nowMs: number): Ticket {
   const label = `the ticket cache '${file}'`;

@@ -83,7 +83,7 @@ export class TicketSource {
     try {
       return await this.#request(conf, name);
     } catch (cause) {
-      // A client has no start at which it could warn, and one of these lines may be the reason.
+      // A client has no startup phase in which to warn, and an ignored line may be the cause.
       const lines = conf.ignoredLines("client");
       if (!(cause instanceof KerberosError) || lines.length === 0) throw cause;
       const { message, isTemporary } = cause;

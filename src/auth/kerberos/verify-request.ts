@@ -84,7 +84,7 @@ function openTicket(ticket: DerValue, entries: readonly KeytabEntry[]): DerValue
   }
   refuseRc4(ticket.field(3).field(0).integer(), `the ticket for ${name}`);
   const keys = own.map(({ key }) => key).reverse();
-  const failure = `no AES key of the keytab opens the ticket for ${name}`;
+  const failure = `no AES key in the keytab decrypts the ticket for ${name}`;
   return unseal(ticket.field(3), keys, Usage.ticket, failure).message(Message.ticketPart);
 }
 
@@ -99,7 +99,7 @@ function problemOf(ticket: DerValue, nowMs: number, skewMs: number): string | nu
   }
   const startMs = (ticket.optional(6) ?? ticket.field(5)).time();
   const endMs = ticket.field(7).time();
-  if (startMs > nowMs + skewMs) return `starts at ${new Date(startMs).toISOString()}`;
+  if (startMs > nowMs + skewMs) return `is not valid until ${new Date(startMs).toISOString()}`;
   if (endMs < nowMs - skewMs) return `expired at ${new Date(endMs).toISOString()}`;
   return null;
 }

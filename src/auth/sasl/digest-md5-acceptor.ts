@@ -61,7 +61,7 @@ export class DigestMd5Acceptor implements SaslAcceptor {
       return failed(`unknown user or wrong password: '${user}'`);
     }
     if ((response.get("authzid") ?? user) !== user)
-      return failed(`'${user}' asks to act as another`);
+      return failed(`'${user}' may not impersonate another user`);
     return { kind: "accepted", token: Buffer.from(`rspauth=${proof.server}`), user };
   }
 
@@ -73,7 +73,7 @@ export class DigestMd5Acceptor implements SaslAcceptor {
     }
     if ((response.get("charset") ?? "utf-8") !== "utf-8") return "the charset is not utf-8";
     if (response.get("realm") !== realm) return `the realm is not '${realm}'`;
-    if (response.get("nonce") !== this.#nonce) return "the nonce is not ours";
+    if (response.get("nonce") !== this.#nonce) return "the nonce does not match";
     if ((response.get("qop") ?? "auth") !== "auth") return "the qop is not 'auth'";
     if (response.get("digest-uri")?.toLowerCase() !== uri) {
       return `the digest-uri is not '${uri}'`;

@@ -14,7 +14,7 @@ export class DigestMd5Initiator implements SaslInitiator {
   readonly #password: string;
   readonly #cnonce: string;
   readonly #service: DigestService;
-  /** The proof that the server owes; null before its challenge. */
+  /** The expected server proof; null before the challenge. */
   #serverProof: string | null = null;
   #isComplete = false;
 
@@ -51,7 +51,7 @@ export class DigestMd5Initiator implements SaslInitiator {
     if (nonce === undefined) throw new SaslError("the server's challenge has no nonce");
     const qualities = challenge.get("qop") ?? "auth";
     if (!qualities.split(/[\s,]+/u).includes("auth")) {
-      throw new SaslError(`expected the server to offer the quality 'auth', found '${qualities}'`);
+      throw new SaslError(`expected the server to offer qop 'auth', found '${qualities}'`);
     }
     const [user, password, cnonce] = [this.#user, this.#password, this.#cnonce];
     const { realm, uri } = this.#service;

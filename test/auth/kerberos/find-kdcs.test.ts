@@ -39,7 +39,7 @@ test.each([
   ["A.TEST", "dns_fallback = no", false, "no KDC is known"],
   ["CLOSED.TEST", "", false, "no KDC is known"],
   ["OTHER.TEST", "", false, "the SRV record _kerberos._tcp.OTHER.TEST"],
-  ["BROKEN.TEST", "", true, "the DNS does not tell the KDCs of BROKEN.TEST"],
+  ["BROKEN.TEST", "", true, "DNS lookup failed for the KDCs of BROKEN.TEST"],
 ])("%s with '%s' has no KDC; that may pass: %s", async (realm, line, isTemporary, reason) => {
   await expect(find(realm, `[libdefaults]\n${line}`)).rejects.toMatchObject({
     isTemporary,

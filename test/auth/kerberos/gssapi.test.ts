@@ -42,12 +42,12 @@ describe("the acceptor", () => {
 
   test.each([
     ["expired at 2029-12-31T23:54:59", issue(entry, { endMs: NOW_MS - 301_000 })],
-    ["starts at 2030-01-01T00:05:01", issue(entry, { startMs: NOW_MS + 301_000 })],
+    ["is not valid until 2030-01-01T00:05:01", issue(entry, { startMs: NOW_MS + 301_000 })],
     ["is marked as invalid", issue(entry, { flags: 2 ** (31 - 7) })],
     ["is anonymous", issue(entry, { flags: 2 ** (31 - 16) })],
     ["realms that the KDC has not checked", issue(entry, { path: "B.TEST" })],
     ["found zookeeper/zk2@A.TEST", issue(newEntry("zookeeper/zk2"))],
-    ["no AES key of the keytab opens", issue(newEntry("zookeeper/zk1"))],
+    ["no AES key in the keytab decrypts", issue(newEntry("zookeeper/zk1"))],
     ["does not belong to the ticket of alice", { ...ticket, client: named("root") }],
     ["does not belong to the ticket", { ...ticket, sessionKey: Key.random(18) }],
   ])("refuses a ticket: %s", (reason, presented) => {

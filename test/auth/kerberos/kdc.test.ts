@@ -29,7 +29,7 @@ test("reports each KDC's failure in a temporary error", async () => {
   const asked = askKdcs([closing, web], request, signal);
   await expect(asked).rejects.toHaveProperty("isTemporary", true);
   await expect(asked).rejects.toThrow(`${closing} (it closed the connection)`);
-  await expect(asked).rejects.toThrow(`${web} (its answer is not Kerberos)`);
+  await expect(asked).rejects.toThrow(`${web} (not a Kerberos response)`);
 });
 
 test("stops waiting at a signal", async () => {

@@ -41,6 +41,6 @@ await describeWithPeers("The C client", [requireKdc, installSaslCClient], () => 
     await kdc.admin(`cpw -randkey ${SERVICE}`);
     expect(await logIn()).toMatch(/^failed: /u);
     const log = (): string => readFileSync(ensemble.process(1).logPath, "utf8");
-    await expect.poll(log).toContain("no AES key of the keytab opens the ticket");
+    await expect.poll(log).toContain("no AES key in the keytab decrypts the ticket");
   });
 });

@@ -99,7 +99,7 @@ describe("the keytab", () => {
     const added = [newEntry("zookeeper/zk1", 2), newEntry("zookeeper/all"), newEntry("host/zk1")];
     writeFileSync(keytab, keytabOf(...added));
     expect([own, ...added].map((service) => logIn(named("alice"), service))).toEqual([
-      expect.stringContaining("no AES key of the keytab opens"),
+      expect.stringContaining("no AES key in the keytab decrypts"),
       "alice@A.TEST",
       "alice@A.TEST",
       expect.stringContaining("found host/zk1@A.TEST"),
@@ -198,11 +198,11 @@ describe("krb5.conf", () => {
   });
 
   test("a list without AES stops the server, and the check names other lines", async () => {
-    expect(() => withLine("permitted_enctypes = rc4-hmac")).toThrow("names no type of AES");
+    expect(() => withLine("permitted_enctypes = rc4-hmac")).toThrow("lists no AES encryption");
     const { config } = withLine("clockskew = soon\nrdns = true\nclokskew = 5");
     expect(await checkSurroundings(config, clock)).toEqual([
       expect.stringMatching(/conf:2: \[libdefaults\] clockskew has no effect: expected a time/u),
-      expect.stringMatching(/conf:4: \[libdefaults\] clokskew has no effect: it is not known/u),
+      expect.stringMatching(/conf:4: \[libdefaults\] clokskew has no effect: unknown setting/u),
     ]);
   });
 });
