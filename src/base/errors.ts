@@ -25,7 +25,7 @@ export type ErrorKind =
   | "notAllowed"
   | "timedOut";
 
-/** Work that was not carried out. Any folder may throw it. */
+/** An operational failure. Any module may throw it. */
 export class EnsembleError extends CodedError<ErrorKind> {
   override readonly name = "EnsembleError";
 }

@@ -1,4 +1,4 @@
-/** The characters with which one text can look like another, and the marks that stand for them. */
+/** Invisible characters that can spoof text, and their visible escapes. */
 
 /**
  * Matches a character that has no width, or that changes the order of the text around it. The

@@ -1,6 +1,6 @@
 /**
- * The one rule for secrets in texts that people or logs get. Logs, errors, warnings and reports
- * pass through it at their exits, so code that builds a message need not know what it quotes.
+ * Redacts secrets. Logs, errors, warnings and reports pass through it on output, so code that
+ * builds a message need not know what it quotes.
  */
 
 /** Stands in place of a secret. */
@@ -15,7 +15,7 @@ const ASSIGNMENT =
   /((?:\.|--)[\w-]{0,20}(?:password|secret|superDigest|operatorDigest)=)([^\s"\\]+)/giu;
 const WEB_TOKEN = /(?<![\w-])eyJ[\w-]+\.eyJ[\w-]+\.[\w-]*/gu;
 
-/** Hides the logins and queries of URLs, the values of secret settings, and web tokens. */
+/** Redacts URL credentials and queries, the values of secret settings, and JWTs. */
 export function hideSecrets(text: string): string {
   return text
     .replace(URL_LOGIN, `://${HIDDEN}@`)

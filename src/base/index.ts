@@ -1,4 +1,4 @@
-/** Public API of `base/`: helpers that every other folder may use. */
+/** Public API of `base/`: helpers that every other directory may use. */
 export {
   PORT_MAX,
   formatAddress,

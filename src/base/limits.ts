@@ -8,13 +8,13 @@ export function formatLimit(bytes: number): string {
   return `${(bytes / 1024 ** power).toLocaleString("en-US")} ${units[power - 1] ?? "bytes"}`;
 }
 
-/** Levels of lists and objects in JSON or YAML. Code that recurses into them has room for that. */
+/** Maximum nesting depth of JSON or YAML, so that recursion cannot overflow the stack. */
 const DEPTH_MAX = 100;
 
 /** Each value takes many times its text in memory. */
 const JSON_VALUES_MAX = 1_000_000;
 
-/** With its aliases written out. A kubeconfig takes some 25 for a cluster. */
+/** Counted with aliases expanded. A kubeconfig has about 25 values per cluster. */
 const YAML_VALUES_MAX = 200_000;
 /** The text that aliases may add to a document. */
 const ALIAS_TEXT_BYTES_MAX = 16 * 1024 * 1024;

@@ -104,7 +104,7 @@ function readParts(parts: Parts): ParsedTime {
     return { expected: `a time of day and a zone after the date, such as ${EXAMPLE}` };
   }
   const clockMs = readClock(parts);
-  if (clockMs === undefined) return { expected: "a time of day that exists" };
+  if (clockMs === undefined) return { expected: "a valid time of day" };
   const { zone } = parts;
   if (zone === undefined) {
     return { expected: "a time with its zone: add Z for UTC, or an offset such as +01:00" };
@@ -112,22 +112,22 @@ function readParts(parts: Parts): ParsedTime {
   const offsetMs = readOffset(zone);
   if (offsetMs !== undefined) return { timeMs: date.timeMs + clockMs - offsetMs };
   // CST and IST name several zones, people say CET in summer too, and POSIX reads UTC+2 as -02:00.
-  const why = /^[a-z]/iu.test(zone) ? "can have several meanings" : "is no offset";
+  const why = /^[a-z]/iu.test(zone) ? "is ambiguous" : "is not an offset";
   return { expected: `Z, UTC or an offset such as +01:00 as the zone, because '${zone}' ${why}` };
 }
 
 /** Returns the beginning of the day in UTC. */
 function readDate({ year = "", month = "", day = "", weekday }: Parts): ParsedTime {
   const index = /^\d/u.test(month) ? Number(month) - 1 : MONTHS.indexOf(month.toLowerCase());
-  if (index < 0 || index > 11) return { expected: `a date that exists: no month is ${month}` };
+  if (index < 0 || index > 11) return { expected: `a valid date: there is no month ${month}` };
   const date = new Date(0);
   date.setUTCFullYear(Number(year), index, Number(day));
   if (date.getUTCMonth() !== index) {
-    return { expected: `a date that exists: that month has no day ${Number(day)}` };
+    return { expected: `a valid date: that month has no day ${Number(day)}` };
   }
   const actual = WEEKDAYS[date.getUTCDay()] ?? "";
   if (weekday !== undefined && weekday.toLowerCase() !== actual.toLowerCase()) {
-    return { expected: `a date that exists: that day is a ${actual}, not a ${weekday}` };
+    return { expected: `a valid date: that day is a ${actual}, not a ${weekday}` };
   }
   return { timeMs: date.getTime() };
 }

@@ -6,7 +6,7 @@ export interface Rate {
   readonly perSecond: number | null;
 }
 
-/** Over a shorter time, a rate is mostly chance. */
+/** Over a shorter interval, a rate is mostly noise. */
 const SPAN_MS_MIN = 1000;
 
 /** Returns the rate since the reading before, or that reading if it is too recent. */

@@ -1,4 +1,4 @@
-/** Failures in a row of something that is tried again and again. Times are monotonic. */
+/** Consecutive failures of a retried operation. Times are monotonic. */
 import { formatDuration } from "./units.ts";
 
 export interface Streak {
@@ -9,7 +9,7 @@ export interface Streak {
   readonly error: string;
 }
 
-/** A program that has never worked gives up after this time, so that its supervisor notices. */
+/** A process that has never succeeded exits after this time, so that its supervisor notices. */
 const FIRST_SUCCESS_MS_MAX = 120_000;
 
 /** @param beganMs when the failed attempt began. */
@@ -30,7 +30,7 @@ export function describeStreak({ count, sinceMs, error }: Streak, nowMs: number)
   return `${attempts} failed in the last ${time}; last error: ${error}`;
 }
 
-/** True at the 8th failure, the 16th, and so on. A log that follows this stays short. */
+/** Rate-limits logging: true at the 8th failure, the 16th, the 32nd, and so on. */
 export function isWorthLogging({ count }: Streak): boolean {
   return count >= 8 && (count & (count - 1)) === 0;
 }

@@ -54,14 +54,16 @@ export function loadClientConfig(file: string, needs: ClientConfigNeeds): Client
   if (text === null) throw new ConfigError({ file, expected: "a properties file that exists" });
   const entries = [...javaProperties(needs), ...parseProperties(text, file)];
   const values = new ClientProperties(file, entries);
-  // Java needs this key for TLS. The one kind of socket here does both.
+  // Java needs this key for TLS. Ensemble does not, so only mark it as read.
   values.text("clientCnxnSocket");
   const tls =
     values.boolean("client.secure", false) || needs.wantsTls
       ? readTls(values)
       : values.skip("zookeeper.client.secure is not true", () => readTls(values));
   const isOn = values.boolean("sasl.client", true);
-  const reason = isOn ? "the options give another login" : "zookeeper.sasl.client is false";
+  const reason = isOn
+    ? "the command-line credentials take precedence"
+    : "zookeeper.sasl.client is false";
   const login =
     isOn && !needs.hasLogin ? readLogin(values) : values.skip(reason, () => readLogin(values));
   return { tls, login, warnings: values.unused() };

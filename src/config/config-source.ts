@@ -30,6 +30,6 @@ export interface ConfigSource {
    * @default false
    */
   readonly isOwnFile?: boolean;
-  /** Whether a folder holds the data of a server. @default false for every folder */
+  /** Whether a directory holds the data of a server. @default false for every directory */
   readonly holdsData?: (folder: string) => boolean;
 }

@@ -27,7 +27,7 @@ export interface LiveSettings {
   /** Whether a leader refuses writes that would outgrow the memory of a voter. @default true */
   readonly isMemoryGuarded: boolean;
   /**
-   * Number of requests under way above which connections that have one of them are not read.
+   * Number of requests in flight above which connections that have one of them are not read.
    * @default 1000
    */
   readonly globalOutstandingLimit: number;
@@ -50,11 +50,11 @@ export interface ConnectionThrottleSettings {
   /** `fillCount` tokens come back every `fillTimeMs`. @default 1 and 1 */
   readonly fillTimeMs: number;
   readonly fillCount: number;
-  /** Least time between two changes of the drop chance, in ms; -1 turns drops off. @default -1 */
+  /** Minimum ms between drop probability changes; -1 disables drops. @default -1 */
   readonly freezeTimeMs: number;
-  /** Growth of the drop chance while the bucket is empty. @default 0.02 */
+  /** Growth of the drop probability while the bucket is empty. @default 0.02 */
   readonly dropIncrease: number;
-  /** Decrease of the drop chance while few tokens are missing. @default 0.002 */
+  /** Decrease of the drop probability while few tokens are missing. @default 0.002 */
   readonly dropDecrease: number;
   /** Share of the bucket up to which missing tokens count as few. @default 0 */
   readonly decreaseRatio: number;

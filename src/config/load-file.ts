@@ -42,7 +42,7 @@ function sourceOf(file: string, flags: ConfigSource): ConfigSource {
   return /^ensemble\.operatorDigest=/mu.test(text) ? { isOwnFile: true } : flags;
 }
 
-/** Lets the parser find one of the listed ids, so that the other checks have their facts. */
+/** Substitutes a listed server id for `myid`, so that the other checks can run. */
 function loadWithoutId(file: string, flags: ConfigSource): ServerConfig | null {
   const ids: string[] = [];
   const noteIds = (text: string | null): string | null => {

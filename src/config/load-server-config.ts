@@ -1,4 +1,4 @@
-/** Reads a server's configuration from disk. No other file of this folder opens files. */
+/** Reads a server's configuration from disk. No other file of this directory opens files. */
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { TextError, decodeText, decodeTextOrLatin1 } from "../base/index.ts";
@@ -14,7 +14,7 @@ const CONFIG_FILE_BYTES_MAX = 1024 * 1024;
 
 /**
  * Loads the configuration in `file`, its dynamic file and `myid`. Relative paths are relative to
- * the working folder, as in ZooKeeper.
+ * the working directory, as in ZooKeeper.
  *
  * @throws ConfigError when a file cannot be read or used.
  */

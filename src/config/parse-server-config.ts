@@ -56,7 +56,7 @@ export function parseServerConfig(
   warnings.push(...accountForFlags(source, values));
   findDataFolders(values, source.holdsData ?? (() => false), warnings);
   const dataDir = values.text("dataDir");
-  if (dataDir === null) throw values.error("dataDir", "a folder for the data to be set");
+  if (dataDir === null) throw values.error("dataDir", "a data directory");
   if (source.isOwnFile !== true) checkPaths(values, warnings);
   warnOfDangers(values, warnings);
   const times = readTimes(values);
@@ -154,7 +154,7 @@ function readDisk(values: ConfigValues, dataDir: string, warnings: ConfigWarning
     warnings.push(values.warning("no_purge", "autopurge.purgeInterval", what));
   }
   return {
-    dataLogDir: values.filledText("dataLogDir", "a folder for the logs") ?? dataDir,
+    dataLogDir: values.filledText("dataLogDir", "a transaction log directory") ?? dataDir,
     dataDirAutocreate: values.boolean("datadir.autocreate"),
     dbAutocreate: values.boolean("db.autocreate"),
     snapshotTrustEmpty: values.boolean("snapshot.trust.empty"),

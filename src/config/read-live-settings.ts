@@ -49,7 +49,7 @@ function readInheritingPaths(values: ConfigValues): string[] {
   const paths = [...new Set(texts)].sort();
   // These are more likely wrong separators, a comment or a pattern than parts of a name.
   if (!paths.every((path) => isValidPath(path) && !/[\s;*]/u.test(path))) {
-    throw values.error(name, "paths with commas between them, such as /shop,/kafka");
+    throw values.error(name, "comma-separated paths, such as /shop,/kafka");
   }
   return paths.filter((path) => !paths.some((top) => top !== path && isInSubtree(path, top)));
 }
@@ -65,7 +65,7 @@ function readSessionTimeouts(
   if (minSessionTimeoutMs > maxSessionTimeoutMs) {
     throw values.error(
       minSet === -1 ? "maxSessionTimeout" : "minSessionTimeout",
-      `minSessionTimeout (${minSessionTimeoutMs} ms) not to be above ` +
+      `minSessionTimeout (${minSessionTimeoutMs} ms) not to exceed ` +
         `maxSessionTimeout (${maxSessionTimeoutMs} ms)`,
     );
   }

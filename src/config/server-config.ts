@@ -21,7 +21,7 @@ export interface AdminConfig {
   readonly port: number;
   /** Path of the commands; starts with a slash and does not end with one. @default /commands */
   readonly commandUrl: string;
-  /** Silence after which a connection is closed, in ms. @default 30000 */
+  /** Idle time after which a connection is closed, in ms. @default 30000 */
   readonly idleTimeoutMs: number;
   /**
    * ZooKeeper's rate limiter interval, in ms. One snapshot is allowed per thousandth of this
@@ -31,7 +31,7 @@ export interface AdminConfig {
   readonly rateLimiterIntervalMs: number;
   readonly isSnapshotEnabled: boolean;
   readonly isRestoreEnabled: boolean;
-  /** The names that callers may use besides the server's own; null leaves most callers free. */
+  /** Host names accepted besides the server's own; null exempts most callers from the check. */
   readonly hostNames: readonly string[] | null;
   /** Null when the admin server speaks plain HTTP only. */
   readonly https: HttpsSettings | null;
@@ -77,16 +77,16 @@ export interface ServerConfig {
    * it.
    */
   readonly settingsDigest: string | null;
-  /** What tells this server from others of its id: the uid of its pod. No file sets it. */
+  /** Distinguishes servers that share an id: the pod UID. No file sets it. */
   readonly incarnation: string | null;
   /**
-   * Folder of snapshots, epoch files and `myid`, as written in the file; relative to the working
-   * folder.
+   * Directory of snapshots, epoch files and `myid`, as written in the file; relative to the working
+   * directory.
    */
   readonly dataDir: string;
-  /** Folder of the transaction logs. @default dataDir */
+  /** Directory of the transaction logs. @default dataDir */
   readonly dataLogDir: string;
-  /** Whether missing data folders are created. @default true */
+  /** Whether missing data directories are created. @default true */
   readonly dataDirAutocreate: boolean;
   /** Whether a server without data may vote even if there is no `initialize` file. @default true */
   readonly dbAutocreate: boolean;
@@ -134,13 +134,13 @@ export interface ServerConfig {
   readonly localSessionsUpgradingEnabled: boolean;
   /** Whether a server without a quorum serves reads to clients that ask for it. */
   readonly readOnlyModeEnabled: boolean;
-  /** Silence after which a connection that has no session is closed, in ms. @default 10000 */
+  /** Idle time after which a connection that has no session is closed, in ms. @default 10000 */
   readonly sessionlessTimeoutMs: number;
   /** Longest frame or field accepted from a peer or client, in bytes. @default 1048575 */
   readonly juteMaxBufferBytes: number;
   /** The same limit of members that are ZooKeeper servers, in bytes. @default 1048575 */
   readonly zookeeperMaxBufferBytes: number;
-  /** Limits on the requests that clients may have under way. */
+  /** Limits on the requests that clients may have in flight. */
   readonly requestLimits: RequestLimitSettings;
   /** Whether clients' sockets have TCP keep-alive. @default false */
   readonly clientTcpKeepAlive: boolean;
@@ -173,15 +173,15 @@ export interface ServerConfig {
   readonly preAllocSizeKb: number;
   /** Whether a transaction is on disk before it is acknowledged. @default true */
   readonly forceSync: boolean;
-  /** Duration from which a sync of the log is reported as slow, in ms. @default 1000 */
+  /** Duration from which an fsync is reported as slow, in ms. @default 1000 */
   readonly fsyncWarningThresholdMs: number;
   /**
-   * Longest duration of one disk sync, in ms. If a sync takes longer, a leader gives up leadership,
+   * Longest duration of an fsync, in ms. If one takes longer, a leader gives up leadership,
    * and any server is not ready.
    * @default syncLimit ticks
    */
   readonly diskStallLimitMs: number;
-  /** Whether a tree that differs from a quorum's is set aside and fetched again. @default true */
+  /** Whether a diverged server sets its data aside and resynchronises. @default true */
   readonly resyncOnMismatch: boolean;
   /** Committed transactions kept in memory for learners that lag. @default 500 */
   readonly commitLogCount: number;
@@ -254,7 +254,7 @@ export interface ServerConfig {
   /** Whether election sockets have TCP keep-alive. @default false */
   readonly tcpKeepAlive: boolean;
 
-  /** Whether access lists are ignored. @default false */
+  /** Whether ACLs are ignored. @default false */
   readonly skipAcl: boolean;
   /** How clients authenticate, and whether they must. */
   readonly auth: AuthSettings;

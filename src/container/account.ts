@@ -1,4 +1,4 @@
-/** Names each variable that has no effect, and refuses those that would protect the server. */
+/** Warns about each ignored variable, and rejects ignored security settings. */
 import { generalWarning, parseProperties, type ConfigWarning } from "../config/index.ts";
 import type { ChosenImage } from "./choose-image.ts";
 import { wrongVariable, type Draft } from "./draft.ts";
@@ -7,7 +7,7 @@ const PROTECTING =
   /auth|acl|tls|ssl|sasl|passw|secur|secret|kerberos|jaas|super|(?:key|trust)store/iu;
 const OFF = /^(?:no|false|0|none)$/iu;
 
-/** The warnings of a server that mean that a line does not count. */
+/** The warning codes that mean that a line is ignored. */
 const DROPPED: readonly string[] = ["no_effect", "unknown_key", "odd_value"];
 
 /**
@@ -21,7 +21,7 @@ export function accountForVariables(
 ): ConfigWarning[] {
   const reasons = new Map(draft.idle);
   for (const [name, value] of draft.unused) {
-    const why = `the image ${image.title}, whose place this server takes, does not read it`;
+    const why = `the emulated image (${image.title}) does not read it`;
     const isProtecting = PROTECTING.test(name === "ZOO_CFG_EXTRA" ? value : name);
     if (isProtecting && !OFF.test(value)) throw refusal(name, why);
     reasons.set(name, why);
@@ -30,7 +30,7 @@ export function accountForVariables(
     const own = new Map(parseProperties(ownText, file).map(({ key, value }) => [key, value]));
     for (const [key, { value, variable }] of draft.lines) {
       if (variable === null || own.get(key) === value) continue;
-      const why = `${file} exists, and ${own.has(key) ? "has another" : "lacks"} ${key}`;
+      const why = `${file} exists, and ${own.has(key) ? "sets a different" : "lacks"} ${key}`;
       if (PROTECTING.test(key) && (own.has(key) || !OFF.test(value))) throw refusal(variable, why);
       reasons.set(variable, why);
     }
@@ -58,5 +58,6 @@ export function traceWarnings(draft: Draft, warnings: readonly ConfigWarning[]):
 }
 
 function refusal(name: string, why: string): Error {
-  return wrongVariable(name, `no security setting that cannot be applied (${why})`);
+  const message = `${name}: cannot apply this security setting (${why}). Correct or unset it`;
+  return Object.assign(wrongVariable(name, "a supported security setting"), { message });
 }

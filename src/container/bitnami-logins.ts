@@ -47,7 +47,7 @@ function takeUsers(draft: Draft, start: string): Login[] {
     throw wrongVariable(`${start}_PASSWORDS`, expected, `${passwords.length} of them`);
   }
   const odd = users.find((user) => /["'=\\{}]/u.test(user));
-  if (odd !== undefined) throw wrongVariable(`${start}_USERS`, "plain names", odd);
+  if (odd !== undefined) throw wrongVariable(`${start}_USERS`, "no special characters", odd);
   return users.map((user, index) => ({ user, password: passwords[index]! }));
 }
 

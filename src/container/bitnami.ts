@@ -1,4 +1,4 @@
-/** The variables, folders and defaults of the image `bitnami/zookeeper`. */
+/** The variables, directories and defaults of the image `bitnami/zookeeper`. */
 import { dirname, join } from "node:path";
 import { addLogins } from "./bitnami-logins.ts";
 import { wrongVariable, type Draft } from "./draft.ts";
@@ -118,7 +118,7 @@ function addTls(draft: Draft): void {
       draft.set("sslQuorum", "true", name);
       draft.map("ZOO_TLS_QUORUM_CLIENT_AUTH", "ssl.quorum.clientAuth", "need");
     }
-    // ZooKeeper needs it for TLS, if it comes back and finds this file.
+    // ZooKeeper needs this for TLS, should it read this file after a rollback.
     draft.set("serverCnxnFactory", "org.apache.zookeeper.server.NettyServerCnxnFactory");
     for (const store of ["keyStore", "trustStore"]) {
       const start = `ZOO_TLS_${side}_${store.toUpperCase()}`;

@@ -1,4 +1,4 @@
-/** Notices data folders that do not outlive their container. */
+/** Notices data directories that do not outlive their container. */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { EnsembleError } from "../base/index.ts";
@@ -7,8 +7,8 @@ import { VERSION_FOLDER } from "../storage/index.ts";
 import { storageOf, type ChosenImage } from "./choose-image.ts";
 
 const PROBLEMS = {
-  container: "is on no volume: it is lost with the container",
-  unnamed: "is on a volume without a name: it is lost at 'compose down', or with its pod",
+  container: "is not on a volume: its data is lost with the container",
+  unnamed: "is on an anonymous volume: its data is lost on 'compose down', or with its pod",
 };
 
 export function checkVolumes(
@@ -17,21 +17,21 @@ export function checkVolumes(
   root: string,
 ): ConfigWarning[] {
   const hint =
-    image.name === "confluent" ? ". Only the tag with -root keeps Confluent's unnamed volumes" : "";
+    image.name === "confluent" ? ". Only the -root tag keeps Confluent's anonymous volumes" : "";
   return findFleeting(config, root).map(([folder, problem]) =>
     generalWarning("data_folder", `${folder} ${problem}${hint}`),
   );
 }
 
-/** A new container has unnamed volumes of its own, so a command would not reach the server's. */
+/** A new container gets new anonymous volumes, so a command would miss the server's data. */
 export function refuseThrowaway(config: ServerConfig, root: string): void {
   const [folder] =
     findFleeting(config, root).find(([one]) => !existsSync(join(one, VERSION_FOLDER))) ?? [];
   if (folder === undefined) return;
   throw new EnsembleError(
     "refused",
-    `Cannot use '${folder}': it is empty, and ends with this container. Mount the server's ` +
-      "volume there, or run this command by 'docker run --volumes-from CONTAINER'",
+    `Cannot use '${folder}': it is empty and not on a persistent volume. Mount the server's ` +
+      "volume there, or run this command with 'docker run --volumes-from CONTAINER'",
   );
 }
 

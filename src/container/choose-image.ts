@@ -17,7 +17,7 @@ import { findRunFolder, whyUnwritable } from "./run-folder.ts";
 
 export interface ImageChoice {
   readonly like?: ImageName | undefined;
-  /** The folder that stands for `/` in the images' own paths. */
+  /** The directory that stands for `/` in the images' own paths. */
   readonly root: string;
 }
 
@@ -34,7 +34,7 @@ const OTHERS = [
   ...["KAFKA_JMX_PORT", "KAFKA_JMX_HOSTNAME"],
 ];
 
-/** @throws EnsembleError `usage` if the folders of several images have data. */
+/** @throws EnsembleError `usage` if the directories of several images have data. */
 export function chooseImage(env: Environment, { like, root }: ImageChoice): ChosenImage {
   const variables = imageVariables(env);
   for (const name of OTHERS) {
@@ -76,8 +76,8 @@ export function isUsualFile(file: string, env: Environment): boolean {
 }
 
 /**
- * Returns what a folder is on; null if the system does not show its mounts. An engine makes an
- * unnamed volume for each `VOLUME` of the image, which says nothing about the user's intent.
+ * Returns what a directory is on; null if the system does not show its mounts. An engine makes an
+ * anonymous volume for each `VOLUME` of the image, which says nothing about the user's intent.
  */
 export function storageOf(folder: string, root: string): "container" | "unnamed" | "volume" | null {
   const mounts = readTextIfExists(join(root, "proc/self/mountinfo"));
@@ -87,7 +87,7 @@ export function storageOf(folder: string, root: string): "container" | "unnamed"
   return /\/volumes\/[\da-f]{64}(?:\/_data)?$/u.test(mount.root) ? "unnamed" : "volume";
 }
 
-/** A mounted folder without the file is a mistake, so only a read-only root moves it. */
+/** Relocates the file only on a read-only root file system. A mount without it is an error. */
 function writablePlaceOf(file: string, { name }: Image, root: string): string {
   const folder = dirname(file);
   const isReadOnly = whyUnwritable(folder) === "EROFS" && storageOf(folder, root) === "container";

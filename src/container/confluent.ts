@@ -1,4 +1,4 @@
-/** The variables, folders and defaults of the image `confluentinc/cp-zookeeper`. */
+/** The variables, directories and defaults of the image `confluentinc/cp-zookeeper`. */
 import { join } from "node:path";
 import { wrongVariable } from "./draft.ts";
 import type { Image } from "./image.ts";
@@ -65,7 +65,7 @@ export const confluent: Image = {
     for (const [name, kind] of LISTS) {
       const entries = draft.take(name)?.replace(/;$/u, "").split(";") ?? [];
       for (const [index, entry] of entries.entries()) {
-        if (entry.trim() === "") throw wrongVariable(name, "no empty entry: its place is an id");
+        if (entry.trim() === "") throw wrongVariable(name, "no empty entry: positions are ids");
         draft.set(`${kind}.${index + 1}`, entry.trim(), name);
       }
     }

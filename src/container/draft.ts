@@ -1,4 +1,4 @@
-/** The settings that variables ask for, and the account of which variables were used. */
+/** The settings derived from environment variables, and a record of which variables were used. */
 import { ConfigError } from "../config/index.ts";
 import { FileError, readUserText, whyUnread } from "../system/files/index.ts";
 
@@ -30,7 +30,7 @@ export class Draft {
   readonly fallbacks = new Map<string, string>();
   /** The sections of the JAAS file. */
   readonly logins: string[] = [];
-  /** For variables that have no effect by intention, the reason. */
+  /** The reason for each variable that is deliberately ignored. */
   readonly idle = new Map<string, string>();
   /** The users who alone get access to the root of a new ensemble. */
   rootUsers: readonly Login[] = [];
@@ -91,7 +91,7 @@ export class Draft {
       if (before.variable === variable && key.startsWith("server.")) {
         throw wrongVariable(variable, "each server id once", key);
       }
-      this.idle.set(`${before.variable}: ${key}`, `${variable ?? "the image"} sets it later`);
+      this.idle.set(`${before.variable}: ${key}`, `${variable ?? "the image"} overrides it`);
     }
     this.lines.set(key, { value, variable });
   }
@@ -103,7 +103,7 @@ export class Draft {
     else if (fallback !== undefined) this.set(key, fallback);
   }
 
-  /** Notes why the variables that match have no effect, as far as they are still unused. */
+  /** Marks the matching unused variables as ignored, with the reason. */
   passOver(names: RegExp, why: string): void {
     for (const [name] of this.unused.filter(([one]) => names.test(one))) {
       this.#used.add(name);

@@ -1,4 +1,4 @@
-/** Gives the data of a container that starts as root to a user, and goes on as that user. */
+/** In a container that starts as root: chowns the data, then drops root privileges. */
 import { lchownSync, lstatSync, readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { errnoOf, messageOf, type Logger } from "../base/index.ts";
@@ -10,7 +10,7 @@ const USUAL_OWNER = { uid: 1000, gid: 1000 };
 
 /**
  * The user is the owner of the data, so that the former image can still read it. Data of root goes
- * to the usual user. Of the folders' subfolders, only the server's own changes its owner.
+ * to the usual user. Of the directories' subdirectories, only the server's own changes its owner.
  *
  * @param written - further files that the server must read.
  */
@@ -35,10 +35,10 @@ export function dropRoot(
     process.setgroups?.([]);
     process.setgid?.(gid);
     process.setuid?.(uid);
-    logger.info("This server has given up root", { uid, gid, filesTakenOver: foreign.length });
+    logger.info("Dropped root privileges", { uid, gid, filesTakenOver: foreign.length });
   } catch (error) {
     if (errnoOf(error) !== "EPERM") throw error;
-    logger.warn("This server stays root, because it may not change users or owners", {
+    logger.warn("Cannot drop root privileges: setuid or chown is not permitted", {
       reason: messageOf(error),
     });
   }

@@ -1,4 +1,4 @@
-/** What `ensemble container` knows of an image whose place it takes. */
+/** A ZooKeeper image that `ensemble container` emulates. */
 import type { Draft, ImageVariables } from "./draft.ts";
 
 export const IMAGE_NAMES = ["zookeeper", "bitnami", "confluent"] as const;
@@ -16,7 +16,7 @@ export interface Image {
   readonly title: string;
   /** Matches `NAME=value` of the variables that only this image has. */
   readonly sign: RegExp;
-  /** @param root - the folder that stands for `/` in the image's own paths. */
+  /** @param root - the directory that stands for `/` in the image's own paths. */
   placesOf(variables: ImageVariables, root: string): Places;
   /** Turns the variables into settings. @throws ConfigError */
   describe(draft: Draft, places: Places, root: string): void;

@@ -1,6 +1,6 @@
 /**
- * Notices data or a log that a server would start without. A member gets them back from the
- * others, but the only voter would serve an empty or old tree.
+ * Detects missing snapshots or transaction logs at startup. A member would recover them from the
+ * leader, but a sole voter would serve an empty or stale tree.
  */
 import { existsSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
@@ -43,15 +43,15 @@ function findDataElsewhere(
     hasSnapshots,
   );
   if (found.length === 0) return null;
-  const problem = `there is no data in '${dataDir}', but in '${found.join("' and '")}'`;
+  const problem = `'${dataDir}' has no data, but data exists in '${found.join("' and '")}'`;
   const own = join(dataDir, VERSION_FOLDER);
-  // Who names an image has decided against the folders of the others.
+  // Choosing an image explicitly rules out the other images' directories.
   const isDecided =
     like !== undefined && found.every((one) => one !== usual && known.includes(one));
   if (!isAlone || isDecided || existsSync(own)) return `${problem}, which is not used`;
   throw refusal(
-    `${problem}. Correct the variables or the volume's path. To begin without data, create ` +
-      `the folder '${own}'`,
+    `${problem}. Correct the variables or the mount path. To start without data, create ` +
+      `the directory '${own}'`,
   );
 }
 
@@ -62,7 +62,7 @@ async function findMissingLog(config: ServerConfig, root: string): Promise<strin
   const problem = `'${dataDir}' has snapshots, but their transaction log is not in '${dataLogDir}'`;
   const lost = (fix: string): Error =>
     refusal(
-      `${problem}. ${fix}. If it is lost, create the file '${consent}' to go on without the ` +
+      `${problem}. ${fix}. If it is lost, create the file '${consent}' to start without the ` +
         "writes since the last snapshot",
     );
   if (await hasLostLog(config)) throw lost("Mount its volume");
@@ -75,12 +75,12 @@ async function findMissingLog(config: ServerConfig, root: string): Promise<strin
     // Logs of earlier epochs are those from before a restore.
     return last !== undefined && zxidEpoch(last) >= zxidEpoch(newest) && !hasSnapshots(folder);
   });
-  if (found !== undefined) throw lost(`There is one in '${found}': set that as the log's folder`);
+  if (found !== undefined) throw lost(`Found one in '${found}': set that as the log directory`);
   // A restore leaves one snapshot, and a start one of zxid 0. Further ones come from logged writes.
   if (snapshots.filter((zxid) => BigInt.asUintN(32, zxid) > 0n).length > 1) {
-    throw lost("Mount its volume, and set it as the log's folder");
+    throw lost("Mount its volume, and set it as the log directory");
   }
-  return `${problem}. That is right only if nothing was written since the last snapshot`;
+  return `${problem}. This is safe only if nothing was written since the last snapshot`;
 }
 
 function hasSnapshots(folder: string): boolean {

@@ -1,4 +1,4 @@
-/** The variables, folders and defaults of the image `zookeeper`. */
+/** The variables, directories and defaults of the image `zookeeper`. */
 import { join } from "node:path";
 import { parseProperties } from "../config/index.ts";
 import { wrongVariable, type Draft } from "./draft.ts";
@@ -54,7 +54,7 @@ function addWords(draft: Draft, name: string): number {
   for (const [index, word] of words.entries()) {
     const [line] = word.includes("=") ? parseProperties(word, name) : [];
     if (line === undefined) {
-      throw wrongVariable(name, `key=value without spaces, which word ${index + 1} is not`);
+      throw wrongVariable(name, `key=value without spaces in entry ${index + 1}`);
     }
     draft.set(line.key, line.value, name);
   }

@@ -1,6 +1,6 @@
 /**
- * Makes a server's files from the variables of a container. Nothing is written before all of them
- * are known to be usable. A configuration file that somebody else has written or changed stays.
+ * Generates a server's files from a container's environment. Nothing is written until all of them
+ * are validated. A configuration file that the user wrote or edited is never overwritten.
  */
 import { basename, dirname, join } from "node:path";
 import { EnsembleError, errnoOf, hashText } from "../base/index.ts";
@@ -40,7 +40,7 @@ interface Purpose {
 
 export interface Prepared extends Pick<Draft, "logLevel" | "rootUsers"> {
   readonly file: string;
-  /** The name of the image whose place the server takes. */
+  /** The name of the emulated image. */
   readonly like: string;
   readonly source: ConfigSource;
   /** All warnings of the configuration, and one for each variable without effect. */
@@ -57,7 +57,7 @@ export async function prepareForCommand(env: Environment, changesData: boolean):
   return file;
 }
 
-/** True if the variables have made a file, so that the next container makes it again. */
+/** True if the file was generated from variables, so that the next container regenerates it. */
 export function isMadeFile(file: string): boolean {
   return isUnchanged(readTextFile(file, "properties") ?? "");
 }
@@ -73,7 +73,7 @@ export async function prepareContainer(
   image.describe(draft, chosen, choice.root);
   draft.passOver(/^ZOO_LOG_DIR$/u, "the log goes to standard error");
   draft.passOver(/^KAFKA_JMX_/u, "this server has no JMX");
-  draft.passOver(/^BITNAMI_DEBUG$/u, "ZOO_LOG_LEVEL sets the level of the log");
+  draft.passOver(/^BITNAMI_DEBUG$/u, "ZOO_LOG_LEVEL sets the log level");
   allowOneVoter(draft);
   const found = readTextFile(file, "properties");
   const ownText = found === null || isUnchanged(found) ? null : found;
@@ -94,7 +94,7 @@ export async function prepareContainer(
     const problem = `another server is running on '${busy}'`;
     if (choice.prepare !== true) throw new EnsembleError("refused", `Cannot start: ${problem}`);
     // `zkServer.sh restart` comes here before it stops the server.
-    warnings.push(generalWarning("launcher", `No file is written: ${problem}`));
+    warnings.push(generalWarning("launcher", `No files were written: ${problem}`));
     return prepared;
   }
   // An id that an earlier start has written can be corrected until the server has used it.
@@ -160,7 +160,7 @@ async function applyRecovery(
   newFiles.set(config.file, withHeader(recovered.text));
   const message =
     "This server was recovered, and is the only voter although its variables name others. To " +
-    "bring them back, see 'ensemble docs operate/compose#recover'";
+    "add them again, see 'ensemble docs operate/compose#recover'";
   return recovered.overrules ? [generalWarning("launcher", message)] : [];
 }
 
@@ -193,7 +193,7 @@ function withFallbacks(
   return { source: { ...source, properties: [...added, ...properties] }, fallbacks: added };
 }
 
-/** Reports a mistake in a file that is not written yet as one of its variable. */
+/** Attributes an error in a generated file to the variable that caused it. */
 function tracing<T>(draft: Draft, newFiles: ReadonlyMap<string, string>, parse: () => T): T {
   try {
     return parse();
@@ -206,13 +206,13 @@ function tracing<T>(draft: Draft, newFiles: ReadonlyMap<string, string>, parse: 
   }
 }
 
-/** Two members with one id, or a member that runs alone, would each have a history of their own. */
+/** Prevents split brain from a duplicate server id, or from a member that runs standalone. */
 function checkMember(draft: Draft, config: ServerConfig, storedId: string | null): ConfigWarning[] {
   const [name, id] = draft.id;
   const idFile = join(config.dataDir, "myid");
   const [list] = draft.unused.find(([one]) => one.endsWith("_SERVERS")) ?? [];
   if (list !== undefined && !config.replicated) {
-    throw wrongVariable(list, "ENSEMBLE_LIKE to name its image: this server would run alone");
+    throw wrongVariable(list, "ENSEMBLE_LIKE to name its image: this server would run standalone");
   }
   const isStated = [...draft.lines].some(
     ([key, { value }]) => key.startsWith("server.") && value.includes(";"),
@@ -220,7 +220,7 @@ function checkMember(draft: Draft, config: ServerConfig, storedId: string | null
   if (isStated && !config.replicated && (config.clientPort ?? config.secureClientPort) === null) {
     throw wrongVariable(
       name,
-      "the id of a server's line that has a client port",
+      "the id of a server line that has a client port",
       String(config.myId),
     );
   }
@@ -230,15 +230,15 @@ function checkMember(draft: Draft, config: ServerConfig, storedId: string | null
       ([one, value]) => /_(?:MY|SERVER)_ID$/u.test(one) && value !== "1",
     );
     if (other !== undefined)
-      throw wrongVariable(other[0], `${name} in its place: this would be server 1`);
-    return [generalWarning("launcher", `${name} is not set, so this is server 1`)];
+      throw wrongVariable(other[0], `${name} instead: the server id would default to 1`);
+    return [generalWarning("launcher", `${name} is not set: defaulting to server id 1`)];
   }
   if (/^\d+$/u.test(id.trim()) && BigInt(id) === config.myId) return [];
   if (config.replicated) {
     const expected = `${String(config.myId)}, the id in ${idFile} (is it the right volume?)`;
     throw wrongVariable(name, expected, id);
   }
-  return [generalWarning("launcher", `${name}: has no effect: ${idFile} has another id`)];
+  return [generalWarning("launcher", `${name}: has no effect: ${idFile} has a different id`)];
 }
 
 function write(file: string, content: string, isSecret: boolean): void {
@@ -257,7 +257,7 @@ function isInUse(dataDir: string): boolean {
     lockFolder(dataDir, basename(LOCK_GUARD_NAME, ".guard")).release();
     return false;
   } catch (error) {
-    // The server explains a copied lock, and a folder that it cannot write to.
+    // The server explains a copied lock, and a directory that it cannot write to.
     if (error instanceof FolderInUseError) return !error.isByFile;
     if (errnoOf(error) === undefined) throw error;
     return false;

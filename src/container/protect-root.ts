@@ -1,4 +1,4 @@
-/** Gives the top nodes of a new ensemble to its SASL users, as Bitnami's image does. */
+/** Restricts a new ensemble's top-level znodes to its SASL users, as Bitnami's image does. */
 import { existsSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import type { Logger } from "../base/index.ts";
@@ -11,7 +11,7 @@ import { OPEN_ROOT_NAME } from "./prepare.ts";
 const PATHS = ["/", "/zookeeper", "/zookeeper/quota"];
 const RETRY_MS = 1000;
 
-/** Tries until it has succeeded or is closed. A later start goes on with it. */
+/** Retries until it succeeds or is closed. The next start resumes the work. */
 export function protectRoot(
   dataDir: string,
   port: ServerAddress | null,
@@ -28,9 +28,9 @@ export function protectRoot(
         const host = port.host.includes(":") ? `[${port.host}]` : port.host;
         await setAcls(`${host}:${port.port}`, login, users);
         rmSync(mark);
-        logger.info("Only the SASL users have access to the root", { paths: PATHS.join(", ") });
+        logger.info("Restricted the root znode to the SASL users", { paths: PATHS.join(", ") });
       } catch (error) {
-        logger.error("The root is still open to everybody", { error });
+        logger.error("Failed to restrict the root znode, which is still open. Retrying", { error });
         await pause(systemTimers, RETRY_MS, signal);
       }
     }

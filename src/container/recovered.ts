@@ -1,6 +1,6 @@
 /**
- * Keeps a recovery in force, although each container makes its configuration again. The decision is
- * the branch on the disk. It holds until all members have joined, or the variables have taken over.
+ * Preserves a quorum recovery although each container regenerates its configuration. The branch
+ * record on disk overrides the variables until all members have joined, or the variables match it.
  */
 import { join } from "node:path";
 import { recoveredMainFile, recoveredMembership, type ServerConfig } from "../config/index.ts";

@@ -51,21 +51,21 @@ export async function readEpochsOf({ dataDir }: Pick<ServerConfig, "dataDir">) {
 }
 
 function refuseUnusedList({ file, servers }: ServerConfig, draft: Draft): void {
-  const why = `this server would run alone, which needs ${CONSENT}=true`;
+  const why = `this server would run standalone, which requires ${CONSENT}=true`;
   const listed = [...draft.lines].flatMap(([key, { variable }]) =>
     key.startsWith("server.") && variable !== null ? [variable] : [],
   );
   if (listed.length > 1 && servers.size < 2) {
-    throw wrongVariable(listed[0]!, `its servers in ${file}, which is used as it is: ${why}`);
+    throw wrongVariable(listed[0]!, `its servers in ${file}, which is not regenerated: ${why}`);
   }
   const numbered = draft.unused.map(([name]) => name).filter((name) => /_SERVER_\d+$/u.test(name));
   if (numbered.length > 1) {
     const list = draft.id[0].startsWith("ZOOKEEPER_") ? "ZOOKEEPER_SERVERS" : "ZOO_SERVERS";
-    throw wrongVariable(numbered.join(", "), `${list} in their place: ${why}`);
+    throw wrongVariable(numbered.join(", "), `${list} instead: ${why}`);
   }
 }
 
-/** The server meets the same damage, and knows the fix. */
+/** Ignores a storage error: the server hits it too, and reports it with a fix. */
 export function leaveToServer(error: unknown): null {
   if (error instanceof StorageError) return null;
   throw error;

@@ -1,13 +1,13 @@
-/** Files that last as long as the container. They have a place also if its root is read-only. */
+/** Runtime files that last as long as the container, even on a read-only root file system. */
 import { accessSync, constants, rmSync } from "node:fs";
 import { join } from "node:path";
 import { errnoOf } from "../base/index.ts";
 import { writeAtomically } from "../system/files/index.ts";
 
-/** `bin/image/commands.sh` looks in the same folders. */
+/** `bin/image/commands.sh` looks in the same directories. */
 const FOLDERS = ["tmp", "dev/shm"];
 
-/** Returns the system's reason why a folder cannot be written; null if it can. */
+/** Returns the system's reason why a directory cannot be written; null if it can. */
 export function whyUnwritable(folder: string): string | null {
   try {
     accessSync(folder, constants.W_OK);
@@ -23,7 +23,7 @@ export function findRunFolder(root: string): string | undefined {
 
 /**
  * Tells the health checks in `bin/image/commands.sh` where to ask. Without the note they start
- * Node.js, which takes far more processor time.
+ * Node.js, which takes far more CPU time.
  */
 export function notePort(
   root: string,

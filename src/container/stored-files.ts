@@ -1,4 +1,4 @@
-/** Lists what a data folder has, without reading it. */
+/** Lists what a data directory has, without reading it. */
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { errnoOf } from "../base/index.ts";
@@ -18,7 +18,7 @@ export function storedFiles(folder: string): StoredFiles {
   };
 }
 
-/** None if the folder is missing or closed. The server reports that for its own folders. */
+/** Empty if the directory is missing or unreadable. The server reports that for its own. */
 export function namesIn(folder: string): string[] {
   try {
     return readdirSync(folder);

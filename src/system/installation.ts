@@ -1,6 +1,6 @@
 /**
- * Finds the program's own files in a clone or in the installed package. The single file has a
- * module with the same exports in its place. An old Node.js must be able to load this file.
+ * Locates the program's own files in a clone or an installed package. The single-file executable
+ * substitutes a module with the same exports. An old Node.js must be able to load this file.
  */
 import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
@@ -13,7 +13,7 @@ export interface Manifest {
 
 export const manifest = JSON.parse(readFileSync(pathOf("../../package.json"), "utf8")) as Manifest;
 
-/** Returns the words that start one of the programs of `main/` in a new process. */
+/** Returns the command line that starts a program of `main/`. */
 export function commandOf(
   program: "ensemble" | "watchdog" | "testing-supervisor" | "testing-server",
   nodeFlags: readonly string[] = [],
@@ -27,7 +27,7 @@ export function quickstartFile(): string {
   return pathOf("../../manifests/quickstart.yaml");
 }
 
-/** Returns the folder with the pages of the manual. */
+/** Returns the directory with the pages of the manual. */
 export function manualFolder(): string {
   return pathOf("../../docs");
 }

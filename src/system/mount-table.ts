@@ -2,7 +2,7 @@
 
 export interface Mount {
   readonly point: string;
-  /** The folder of the file system that is mounted: not `/` for a container's volume. */
+  /** The directory of the file system that is mounted: not `/` for a container's volume. */
   readonly root: string;
   readonly type: string;
   /** The options of the file system, not those of this mount. */

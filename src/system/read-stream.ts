@@ -1,18 +1,18 @@
 /** Reads a stream as a whole, up to a limit. */
 import { formatLimit } from "../base/index.ts";
 
-/** The longest answer of another process of Ensemble over HTTP. */
+/** The maximum size of an HTTP response from another Ensemble process. */
 export const ANSWER_BYTES_MAX = 32 * 1024 * 1024;
 
 /** Returns the body of such an answer as text. @throws RangeError when it is longer. */
 export async function readAnswer(body: AsyncIterable<Uint8Array> | null): Promise<string> {
-  return body === null ? "" : (await readStream(body, ANSWER_BYTES_MAX, "The answer")).toString();
+  return body === null ? "" : (await readStream(body, ANSWER_BYTES_MAX, "The response")).toString();
 }
 
 /**
  * Returns all bytes of `stream`. Past the limit, it stops reading and destroys the stream.
  *
- * @param what - begins the message, such as "The answer".
+ * @param what - begins the message, such as "The response".
  * @throws RangeError when the stream is longer.
  */
 export async function readStream(

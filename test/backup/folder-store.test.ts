@@ -104,7 +104,7 @@ describe("a listing", () => {
     expect(await listNames(store, "")).toEqual([SNAPSHOT, "zk/log"]);
     expect(await listNames(store, "zk/log")).toEqual([]);
     expect(await store.removeUnfinished("zk", Infinity)).toBe(0);
-    await expect(store.create(SEGMENT, [])).rejects.toThrow("a file exists where a folder is");
+    await expect(store.create(SEGMENT, [])).rejects.toThrow("component is not a directory");
     await expect(new FolderStore(path.join(elsewhere, "log")).list("")).rejects.toThrow("Cannot");
   });
 

@@ -67,7 +67,7 @@ describe("SealedStore", () => {
   test.each<[string, RegExp, (sealed: Buffer, begin: number) => Buffer]>([
     [
       "a changed byte of frame 2",
-      /frame 2 was changed/u,
+      /frame 2 was modified/u,
       (sealed, begin) => {
         sealed[begin + frame + 5]! ^= 1;
         return sealed;
@@ -75,7 +75,7 @@ describe("SealedStore", () => {
     ],
     [
       "frames in another order",
-      /frame 1 was changed, moved/u,
+      /frame 1 was modified, reordered/u,
       (sealed, begin) => {
         const first = Buffer.from(sealed.subarray(begin, begin + frame));
         sealed.copy(sealed, begin, begin + frame, begin + 2 * frame);
@@ -85,17 +85,17 @@ describe("SealedStore", () => {
     ],
     [
       "a cut after frame 2",
-      /cut off after frame 2/u,
+      /truncated after frame 2/u,
       (sealed, begin) => sealed.subarray(0, begin + 2 * frame),
     ],
     [
       "a cut within frame 2",
-      /frame 2 was changed, moved or cut off/u,
+      /frame 2 was modified, reordered or truncated/u,
       (sealed, begin) => sealed.subarray(0, begin + 2 * frame - 9),
     ],
     [
       "a cut after the header",
-      /frame 1 was changed, moved or cut off/u,
+      /frame 1 was modified, reordered or truncated/u,
       (sealed, begin) => sealed.subarray(0, begin),
     ],
     [
@@ -105,7 +105,7 @@ describe("SealedStore", () => {
     ],
     [
       "another end in the header",
-      /frame 1 was changed/u,
+      /frame 1 was modified/u,
       (sealed) => Buffer.from(sealed.toString("latin1").replace("0x64", "0x65"), "latin1"),
     ],
     [
@@ -129,7 +129,7 @@ describe("SealedStore", () => {
     await writer.create("a.zst", [contentOf(10)]);
     await writer.create("b.zst", [contentOf(10)]);
     inner.objects.set("b.zst", inner.objects.get("a.zst")!);
-    await expect(readWhole(reader, "b.zst")).rejects.toThrow("or it is of another object");
+    await expect(readWhole(reader, "b.zst")).rejects.toThrow("or is from another object");
   });
 
   test("tells who can read an object, where the key is missing", async () => {

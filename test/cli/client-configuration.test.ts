@@ -37,7 +37,7 @@ test("the section Client gives the login, unless an option or a key decides othe
   expect(read([login]).sasl).toEqual({ mechanism: "digest-md5", user: "bob", password: "green" });
   expect(read([login], "--to-sasl-user", "eve")).toMatchObject({
     sasl: { user: "eve" },
-    warnings: [expect.stringContaining("has no effect: the options give another login")],
+    warnings: [expect.stringContaining("has no effect: the command-line credentials take")],
   });
   expect(read([login, "zookeeper.sasl.client=false"]).sasl).toBeUndefined();
 });

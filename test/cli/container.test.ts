@@ -158,7 +158,7 @@ describe("the choice of the image", () => {
     const mounted = container({ "proc/self/mountinfo": "1 0 0:1 / / rw\n2 1 8:1 /v ROOT/data rw" });
     const onVolume = await mounted.prepare({ ZOOKEEPER_CLIENT_PORT: "2181" });
     expect(onVolume.like).toBe("zookeeper");
-    expect(onVolume.said.match(/\S+(?= is on no volume)/gu)).toEqual(["/datalog"]);
+    expect(onVolume.said.match(/\S+(?= is not on a volume)/gu)).toEqual(["/datalog"]);
   });
 
   test("is the user's if two have data", async () => {
@@ -182,7 +182,7 @@ describe("a configuration file", () => {
 
   test("of the user must have the security settings of the variables", async () => {
     const { prepare } = container({ [BITNAMI_FILE]: OWN });
-    await expect(prepare(LOGINS)).rejects.toThrow(/^ZOO_ENABLE_AUTH: expected no security/u);
+    await expect(prepare(LOGINS)).rejects.toThrow(/^ZOO_ENABLE_AUTH: cannot apply/u);
   });
 
   test("follows the variables until somebody changes it", async () => {
@@ -203,7 +203,7 @@ test.each<[Texts, RegExp]>([
   [{ ZOO_MY_ID: "one" }, /^ZOO_MY_ID: expected this server's id/u],
   [{ ZOO_TICK_TIME: "soon" }, /^ZOO_TICK_TIME: tickTime: expected/u],
   [{ ZOO_CFG_EXTRA: "snapCount = 5" }, /^ZOO_CFG_EXTRA: expected key=value/u],
-  [{ ZOO_MY_ID: "1", ZOOKEEPER_SERVERS: "a:1:2;b:1:2" }, /^ZOOKEEPER_SERVERS: .*run alone/u],
+  [{ ZOO_MY_ID: "1", ZOOKEEPER_SERVERS: "a:1:2;b:1:2" }, /^ZOOKEEPER_SERVERS: .*run standalone/u],
   [
     { ZOOKEEPER_SERVER_ID: "2", ZOOKEEPER_SERVER_1: "a", ZOOKEEPER_SERVER_2: "b" },
     /^ZOOKEEPER_SERVER_1, .*expected ZOOKEEPER_SERVERS in/u,
@@ -211,14 +211,14 @@ test.each<[Texts, RegExp]>([
   [{ ZOO_SERVER_ID: "2", ZOO_SERVERS: THREE }, /^ZOO_SERVER_ID: expected ZOO_MY_ID in/u],
   [{ ZOO_MY_ID: "2", ZOO_SERVERS: "server.1=a:1:2;2181" }, /^ZOO_MY_ID: .* has a client port/u],
   [{ ENSEMBLE_RUN_ALONE: "ture" }, /^ENSEMBLE_RUN_ALONE: expected true or false/u],
-  [{ ZOO_MY_ID: "1", ZOO_ENABLE_AUTH: "yes" }, /^ZOO_ENABLE_AUTH: expected no security/u],
+  [{ ZOO_MY_ID: "1", ZOO_ENABLE_AUTH: "yes" }, /^ZOO_ENABLE_AUTH: cannot apply/u],
   [{ ZOO_ENABLE_AUTH: "on" }, /^ZOO_ENABLE_AUTH: expected yes or no/u],
   [{ ALLOW_ANONYMOUS_LOGIN: "no" }, /^ALLOW_ANONYMOUS_LOGIN: expected yes, or/u],
   [{ ...LOGINS, ZOO_SERVER_PASSWORDS: "x" }, /^ZOO_SERVER_PASSWORDS: expected 2 passwords/u],
   [{ ...LOGINS, ZOO_SERVER_PASSWORDS_FILE: "/none" }, /^ZOO_SERVER_PASSWORDS_FILE: .*ENOENT/u],
-  [{ ZOO_CFG_ENFORCE_AUTH_ENABLED: "true" }, /^ZOO_CFG_ENFORCE_AUTH_ENABLED: expected no sec/u],
+  [{ ZOO_CFG_ENFORCE_AUTH_ENABLED: "true" }, /^ZOO_CFG_ENFORCE_AUTH_ENABLED: cannot apply/u],
   [{ ZOOKEEPER_CLIENT_PORT: "1", ZOOKEEPER_SSL_OCPS: "true" }, /^ZOOKEEPER_SSL_OCPS: ssl.ocsp/u],
-  [{ ZOOKEEPER_CLIENT_PORT: "1", ZOOKEEPER_SASL_X: "1" }, /^ZOOKEEPER_SASL_X: expected no sec/u],
+  [{ ZOOKEEPER_CLIENT_PORT: "1", ZOOKEEPER_SASL_X: "1" }, /^ZOOKEEPER_SASL_X: cannot apply/u],
 ])("%o is refused, and nothing is written", async (env, message) => {
   const { root, prepare } = container();
   await expect(prepare(env)).rejects.toThrow(message);
@@ -230,7 +230,7 @@ test("logins are refused beside another JAAS file, which would win", async () =>
   const module = "org.apache.zookeeper.server.auth.DigestLoginModule";
   const { root, prepare } = container({ jaas: `Server { ${module} required user_c="z"; };` });
   const JVMFLAGS = `-Djava.security.auth.login.config=${root}/jaas`;
-  await expect(prepare({ ...LOGINS, JVMFLAGS })).rejects.toThrow(/^ZOO_ENABLE_AUTH: expected no/u);
+  await expect(prepare({ ...LOGINS, JVMFLAGS })).rejects.toThrow(/^ZOO_ENABLE_AUTH: cannot apply/u);
 });
 
 test("the id on the volume counts, and a variable must agree with it", async () => {
@@ -258,7 +258,9 @@ describe("running alone", () => {
 
   test("is refused if the user's file lacks the servers of the variable", async () => {
     const { prepare } = container({ "conf/zoo.cfg": "dataDir=ROOT/data\nclientPort=2181" });
-    await expect(prepare({ ZOO_SERVERS: THREE })).rejects.toThrow(/^ZOO_SERVERS: .*run alone/u);
+    await expect(prepare({ ZOO_SERVERS: THREE })).rejects.toThrow(
+      /^ZOO_SERVERS: .*run standalone/u,
+    );
     const { said } = await prepare({ ZOO_SERVERS: THREE, ENSEMBLE_RUN_ALONE: "true" });
     expect(said).toContain("ZOO_SERVERS: has no effect");
   });
@@ -278,7 +280,7 @@ describe("a forgotten folder for the log", () => {
       [`${DATA}/snapshot.0`]: "",
       [`${log}/version-2/log.1`]: "",
     });
-    await expect(prepare({})).rejects.toThrow(`There is one in '${join(root, log)}'`);
+    await expect(prepare({})).rejects.toThrow(`Found one in '${join(root, log)}'`);
     expect((await prepare({ ZOO_DATA_LOG_DIR: join(root, log) })).said).not.toContain("log is not");
   });
 
@@ -291,7 +293,7 @@ describe("a forgotten folder for the log", () => {
 describe("data in another folder", () => {
   test("is named, and the only server does not start without consent", async () => {
     const { root, put, prepare } = container({ "var/lib/zookeeper/version-2/snapshot.0": "" });
-    await expect(prepare({}, "confluent")).rejects.toThrow(`but in '${root}/var/lib/zookeeper'`);
+    await expect(prepare({}, "confluent")).rejects.toThrow(`exists in '${root}/var/lib/zookeeper'`);
     put("var/lib/zookeeper/data/version-2/none", "");
     expect((await prepare({})).said).toContain("'/var/lib/zookeeper', which is not used");
   });
@@ -299,10 +301,12 @@ describe("data in another folder", () => {
   test("is found behind a mistyped variable, another image's name and a list", async () => {
     const { root, prepare } = container({ "data/version-2/snapshot.0": "" });
     const ZOO_DATA_DIR = join(root, "dta");
-    await expect(prepare({ ZOO_DATA_DIR }, "zookeeper")).rejects.toThrow(`but in '${root}/data'`);
+    await expect(prepare({ ZOO_DATA_DIR }, "zookeeper")).rejects.toThrow(
+      `exists in '${root}/data'`,
+    );
     const { said } = await prepare({ ZOO_DATA_DIR, ZOO_SERVERS: THREE });
-    expect(said).toContain("but in '/data', which is not used");
-    expect((await prepare({}, "bitnami")).said).toContain("but in '/data', which is not used");
+    expect(said).toContain("exists in '/data', which is not used");
+    expect((await prepare({}, "bitnami")).said).toContain("exists in '/data', which is not used");
   });
 });
 
@@ -316,7 +320,7 @@ test("the files of a running server stay as they are", async () => {
   await expect(prepare(env)).rejects.toThrow("another server is running on");
   await expect(prepare({ ZOO_DATA_DIR: join(root, "new") })).rejects.toThrow("another server");
   const { warnings } = await prepareContainer(env, { root, prepare: true });
-  expect(warnings.at(-1)?.message).toMatch(/^No file is written/u);
+  expect(warnings.at(-1)?.message).toMatch(/^No files were written/u);
   expect(read("conf/zoo.cfg")).toBe(before);
   lock.release();
   expect((await prepare(env)).config.tickTimeMs).toBe(500);

@@ -54,7 +54,7 @@ test("server --check prints warnings, and the server's id, role, port and folder
   ).toEqual([
     "warning: -Xmx1g: no effect: this server is not a Java program",
     expect.stringMatching(/^warning: zoo\.cfg:7: quorum\.cnxn\.threads\.size: has no effect/u),
-    expect.stringMatching(/^warning: .*with 2 voters no failure is tolerated/u),
+    expect.stringMatching(/^warning: .*2 voters tolerate no failure/u),
     expect.stringMatching(/^warning: .*autopurge\.purgeInterval: is 0/u),
     ...[
       ...["plain_client_port", "digest_without_tls", "anonymous_clients"],
@@ -82,7 +82,7 @@ test("server accepts Java system properties with -D", async () => {
   const args = ["-Dzookeeper.skipACL=yes", "-D", "zookeeper.clientPort=1"];
   const printed = await check(start, null, args);
   expect(printed).toContainEqual(
-    expect.stringMatching(/-Dzookeeper\.skipACL: ACCESS LISTS ARE OFF/u),
+    expect.stringMatching(/-Dzookeeper\.skipACL: ACL CHECKS ARE DISABLED/u),
   );
   expect(printed).toContainEqual(expect.stringMatching(/-Dzookeeper\.clientPort: has no effect/u));
 });

@@ -36,7 +36,7 @@ describe("checkSettings()", () => {
     const typed = { "zookeeper.ensembleAuthName": "1.10", "superUser.2": "12", tickTime: "2_000" };
     const read = { "zookeeper.ensembleAuthName": "1.1", "superUser.2": "12", tickTime: "2000" };
     expect(checkSettings(read, typed)).toEqual([
-      "zookeeper.ensembleAuthName: expected a text in quotes: without them YAML makes 1.1 of it",
+      "zookeeper.ensembleAuthName: expected a quoted string: YAML converts it to 1.1",
     ]);
     expect(checkSettings(read)).toEqual([]);
   });

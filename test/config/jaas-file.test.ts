@@ -57,7 +57,7 @@ QuorumServer { x required; };
     ['Server {\n m required user_a="${x}";\n};', "jaas.conf:2: expected a value of 'user_a' w"],
     ["Server {\n m required\n user_a=“secret”;\n};", "jaas.conf:3: expected straight quotes"],
     ["A {};\n\nA {};", "jaas.conf:3: expected section 'A' only once"],
-    ["/* open", "jaas.conf:1: expected an end of the comment"],
+    ["/* open", "jaas.conf:1: expected a closing '*/'"],
     ["{", "jaas.conf:1: expected the name of a section, found '{'"],
   ])("refuses %j", (text, message) => {
     expect(failure(text).slice(0, message.length)).toBe(message);

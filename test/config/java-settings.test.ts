@@ -13,14 +13,14 @@ function parse(text: string, flags: Partial<Parameters<typeof readJvmFlags>[0]> 
 
 describe("A line without effect in ZooKeeper", () => {
   test.each([
-    ["zookeeper.snapCount=7", "ZooKeeper does not know this name: write a line snapCount=…"],
-    ["connectionMaxTokens=7", "not know this name: write a line connection_throttle_tokens=…"],
-    ["readonlymode.enabled=true", "from its command line only: -Dreadonlymode.enabled=…"],
+    ["zookeeper.snapCount=7", "ZooKeeper does not know this name: add the line snapCount=…"],
+    ["connectionMaxTokens=7", "not know this name: add the line connection_throttle_tokens=…"],
+    ["readonlymode.enabled=true", "only as a JVM flag: -Dreadonlymode.enabled=…"],
     ["zookeeper.jute.maxbuffer=7", "use -Djute.maxbuffer=… on the command line"],
-    ["skipACL=true", "'true' is off, as in ZooKeeper, which looks for 'yes' only"],
+    ["skipACL=true", "'true' is off, as in ZooKeeper, which recognises only 'yes'"],
     ["DigestAuthenticationProvider.enabled=yes", "'yes' is off, as in ZooKeeper"],
-    ["commitLogCount=10", "'10' is below 500: the default counts, as in ZooKeeper (500)"],
-    ["snapCount=many", "'many' is no number that ZooKeeper reads"],
+    ["commitLogCount=10", "'10' is below 500: using the default, as in ZooKeeper (500)"],
+    ["snapCount=many", "'many' is not a valid number"],
   ])("causes one warning: %s", (line, warning) => {
     const { warnings } = parse(line);
     expect(warnings).toEqual([expect.stringContaining(warning)]);
@@ -45,8 +45,8 @@ describe("Java system properties", () => {
     expect(config).toMatchObject({ snapCount: 2000, preAllocSizeKb: 128, live: { maxCnxns: 16 } });
     expect(config.tickTimeMs).toBe(3000);
     expect(config.warnings).toEqual([
-      "SERVER_JVMFLAGS: -Dzookeeper.tickTime: has no effect: ZooKeeper does not look for it here: write a line tickTime=…",
-      `JVMFLAGS: -Dzookeeper.preAllocSize: '"64"' is no number that ZooKeeper reads: the default counts, as in ZooKeeper (65536)`,
+      "SERVER_JVMFLAGS: -Dzookeeper.tickTime: has no effect: ZooKeeper does not read this property: add the line tickTime=…",
+      `JVMFLAGS: -Dzookeeper.preAllocSize: '"64"' is not a valid number: using the default, as in ZooKeeper (65536)`,
       "-Xmx1g: no effect: this server is not a Java program",
     ]);
   });
@@ -77,7 +77,7 @@ describe("Java system properties", () => {
   test("override a line in zoo.cfg that ZooKeeper itself would ignore", () => {
     const config = parse("jute.maxbuffer=0x200000", { commandLine: ["jute.maxbuffer=0x3fffff"] });
     expect(config.juteMaxBufferBytes).toBe(4_194_303);
-    expect(config.warnings).toEqual([expect.stringMatching(/command line sets it/u)]);
+    expect(config.warnings).toEqual([expect.stringMatching(/JVM flag overrides it/u)]);
     expect(parse("jute.maxbuffer=0x200000").juteMaxBufferBytes).toBe(2_097_152);
   });
 });
@@ -85,29 +85,29 @@ describe("Java system properties", () => {
 describe("Probable mistakes in zoo.cfg", () => {
   test.each([
     ['dataLogDir="/logs"', "without quotes around it"],
-    ["dataLogDir=/logs # fast", "a comment takes a line of its own"],
-    ["dataLogDir=~/logs", "'~' stands for no folder here"],
-    ["dataLogDir=${HOME}/logs", "variables are not replaced here"],
+    ["dataLogDir=/logs # fast", "inline comments are not supported"],
+    ["dataLogDir=~/logs", "'~' is not expanded"],
+    ["dataLogDir=${HOME}/logs", "variables are not expanded"],
     [String.raw`dataLogDir=D:\tools\new`, String.raw`one '\' is an escape`],
     ["dataLogDir=D:\\\\tools\\\nclientPort=1", String.raw`a '\' at its end joins the next line`],
     [`metricsProvider.className=${PROMETHEUS}\nmetricsProvider.httpPort=-1`, "a port from 0"],
     ["admin.serverPort=-1", "expected a whole number from 0 to 65535, found '-1'"],
-    ["server1=a:2888:3888", "server1: expected the key to be written server.1"],
-    ["server-2=a:2888:3888", "server-2: expected the key to be written server.2"],
-    ["tickTime=2000 # ms", "(a comment takes a line of its own), found '2000 # ms'"],
+    ["server1=a:2888:3888", "server1: expected the key to be spelled server.1"],
+    ["server-2=a:2888:3888", "server-2: expected the key to be spelled server.2"],
+    ["tickTime=2000 # ms", "(inline comments are not supported), found '2000 # ms'"],
   ])("are refused: %s", (line, message) => {
     expect(() => parse(line)).toThrow(message);
   });
 
   test("are refused with their line when a required key is misspelt", () => {
     const read = (): unknown => parseWithMessages("\nDataDir=/d", "zoo.cfg", () => null);
-    expect(read).toThrow("zoo.cfg:2: DataDir: expected the key to be written dataDir");
+    expect(read).toThrow("zoo.cfg:2: DataDir: expected the key to be spelled dataDir");
   });
 
   test("cause a warning when a folder is relative to the working directory", () => {
     const [warning] = parse("dataLogDir=logs").warnings;
     expect(warning).toBe(
-      `zoo.cfg:4: dataLogDir: depends on where the server is started: now ${process.cwd()}/logs`,
+      `zoo.cfg:4: dataLogDir: is relative to the working directory: using ${process.cwd()}/logs`,
     );
   });
 });

@@ -53,7 +53,7 @@ describe("loadServerConfig()", () => {
       writeFileSync(join(parent, name, "version-2", "log.1"), "");
     }
     const read = () => load(Buffer.from(`dataDir=${parent}/données\nclientPort=2181\n`));
-    expect(read).toThrow(`expected data in one folder, not in '${parent}/donnÃ©es' and '`);
+    expect(read).toThrow(`expected data in one directory, not in '${parent}/donnÃ©es' and '`);
   });
 
   test("refuses an empty dynamic file beside a myid file", () => {

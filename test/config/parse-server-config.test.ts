@@ -131,9 +131,11 @@ describe("parseServerConfig() of a standalone server", () => {
       juteMaxBufferBytes: 4194304,
       auth: { superDigest: "super:D/InIHSb7yEEbrWz8b9l71RjZJU=" },
       warnings: [
-        expect.stringMatching(/:14: jute\.maxbuffer: counts here, but ZooKeeper takes it from/u),
-        expect.stringMatching(/:9: forceSync: THE LOG IS NOT SYNCED/u),
-        "zoo.cfg:10: skipACL: ACCESS LISTS ARE OFF: every client may read and change every node",
+        expect.stringMatching(
+          /:14: jute\.maxbuffer: applies in Ensemble, but ZooKeeper reads it only/u,
+        ),
+        expect.stringMatching(/:9: forceSync: FSYNC IS DISABLED/u),
+        "zoo.cfg:10: skipACL: ACL CHECKS ARE DISABLED: any client can read and modify any znode",
         NO_PURGE,
       ],
     });
@@ -168,7 +170,7 @@ describe("parseServerConfig() of a standalone server", () => {
     expect(parse(STANDALONE + keys.join("\n")).warnings).toEqual([
       "zoo.cfg:3: digest.enabled: has no effect: they always have one",
       "zoo.cfg:4: syncEnabled: has no effect: always done",
-      "zoo.cfg:5: maxBatchSize: has no effect: each sync covers all waiting transactions",
+      "zoo.cfg:5: maxBatchSize: has no effect: each fsync covers all pending transactions",
       NO_PURGE,
     ]);
   });
@@ -196,8 +198,8 @@ describe("parseServerConfig() of a standalone server", () => {
   });
 
   test.each([
-    ["clientPort=1", "zoo.cfg: dataDir: expected a folder for the data to be set"],
-    ["dataDir=", "zoo.cfg:1: dataDir: expected a folder for the data to be set, found ''"],
+    ["clientPort=1", "zoo.cfg: dataDir: expected a data directory"],
+    ["dataDir=", "zoo.cfg:1: dataDir: expected a data directory, found ''"],
     [
       "dataDir=/d\ntickTime=2s",
       "zoo.cfg:2: tickTime: expected a whole number of ms, 1 or more, found '2s'",
@@ -217,7 +219,7 @@ describe("parseServerConfig() of a standalone server", () => {
     ],
     [
       "dataDir=/d\nminSessionTimeout=99999",
-      "zoo.cfg:2: minSessionTimeout: expected minSessionTimeout (99999 ms) not to be above " +
+      "zoo.cfg:2: minSessionTimeout: expected minSessionTimeout (99999 ms) not to exceed " +
         "maxSessionTimeout (60000 ms), found '99999'",
     ],
     [
@@ -229,7 +231,7 @@ describe("parseServerConfig() of a standalone server", () => {
       "zoo.cfg:2: group.1: expected server ids separated by ':', found '1:x'",
     ],
     ["dataDir=/d\nstandaloneEnabled=false", /server\.N: expected at least one participant/u],
-    ["dataDir=/d\nserver.1=a:1:2:observer", /at least two participants beside observers/u],
+    ["dataDir=/d\nserver.1=a:1:2:observer", /at least two participants in addition to observers/u],
     ["dataDir=/d\nDigestAuthenticationProvider.superDigest=super:pw", /sha1 hash.*found '\*{3}'/u],
     ["dataDir=/d\nensemble.operatorDigest=op:pw", /op:<base64 of the sha256 hash of op:password>/u],
   ])("refuses %j", (text, message) => {
@@ -292,7 +294,7 @@ describe("parseServerConfig() of a quorum", () => {
     const config = parse(text, files);
     expect(config.configVersion).toBe(0x10000000an);
     expect(config.servers.size).toBe(2);
-    expect(config.warnings).toEqual([expect.stringContaining("no failure is tolerated"), NO_PURGE]);
+    expect(config.warnings).toEqual([expect.stringContaining("tolerate no failure"), NO_PURGE]);
   });
 
   test.each([
@@ -356,7 +358,7 @@ describe("parseServerConfig() of a quorum", () => {
       "other keys in a dynamic file",
       "dataDir=/d\ndynamicConfigFile=dyn",
       { dyn: "tickTime=1" },
-      "dyn:1: tickTime: expected nothing but server.N, group.N and weight.N lines in a dynamic file",
+      "dyn:1: tickTime: expected only server.N, group.N and weight.N lines in a dynamic file",
     ],
     [
       "a missing dynamic file",
@@ -373,7 +375,7 @@ describe("parseServerConfig() of a quorum", () => {
     const text = `${QUORUM}\nclientPort=2181`;
     expect(parse(`${text}\npeerType=participant`, files).warnings).toEqual([NO_PURGE]);
     expect(parse(`${text}\npeerType=observer`, files).warnings).toEqual([
-      "zoo.cfg: peerType: is observer, but the server line says participant and counts",
+      "zoo.cfg: peerType: is observer, but the server line overrides it with participant",
       NO_PURGE,
     ]);
   });

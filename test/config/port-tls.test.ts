@@ -30,7 +30,7 @@ test.each([
 });
 
 test.each([
-  ["sslQuorum: has no effect on a server alone", "sslQuorum=true"],
+  ["sslQuorum: has no effect on a standalone server", "sslQuorum=true"],
   ["portUnification: has no effect without", `${QUORUM}portUnification=true`],
   ["ocsp: has no effect", `${QUORUM}ssl.quorum.ocsp=true`],
   ["anybody may connect", `${TLS}ssl.quorum.clientAuth=want`],

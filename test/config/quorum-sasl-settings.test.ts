@@ -20,7 +20,7 @@ test.each([
 ])("reads step %i of the introduction", (step, logsIn, isRequired) => {
   const { quorumSasl, warnings } = parse(QUORUM + FILE + saslSteps(step));
   expect(quorumSasl).toMatchObject({ logsIn, isRequired, mechanism: { user: "peer" } });
-  expect(warnings.join().includes("may connect without a login")).toBe(!isRequired);
+  expect(warnings.join().includes("may connect without authentication")).toBe(!isRequired);
 });
 
 test.each([
@@ -38,16 +38,16 @@ test.each([
   expect(() => parse(QUORUM + lines, jaas)).toThrow(message);
 });
 
-test("refuses a step without the earlier ones on a server alone too, as ZooKeeper does", () => {
+test("refuses a step without the earlier ones on a standalone server too, as ZooKeeper does", () => {
   expect(() => parse(`${ALONE}quorum.auth.serverRequireSasl=true`)).toThrow("enableSasl=true");
 });
 
-test("ignores the other keys without enableSasl, and all keys on a server alone", () => {
+test("ignores the other keys without enableSasl, and all keys on a standalone server", () => {
   const others = "quorum.auth.kerberos.servicePrincipal=@\nensemble.quorum.auth.guests=*";
   expect(parse(QUORUM + others).quorumSasl).toBeNull();
   const { quorumSasl, warnings } = parse(ALONE + saslSteps(3));
   expect(quorumSasl).toBeNull();
-  expect(warnings.join()).toContain("enableSasl: has no effect on a server alone");
+  expect(warnings.join()).toContain("enableSasl: has no effect on a standalone server");
 });
 
 test("_HOST in a principal is the host in the server's own line", () => {

@@ -21,5 +21,5 @@ test("both versions are on by default", () => {
 });
 
 test("suites that no enabled version has are refused", () => {
-  expect(() => parse(OLD_SUITE, "enabledProtocols=TLSv1.3")).toThrow("a suite of TLS 1.3, or");
+  expect(() => parse(OLD_SUITE, "enabledProtocols=TLSv1.3")).toThrow("TLS 1.3 cipher suite, or");
 });

@@ -26,7 +26,7 @@ describe("readSaslSettings()", () => {
   test("warns when nobody can log in", () => {
     const client = "org.apache.zookeeper.server.auth.DigestLoginModule required username=bob";
     expect(read(`Server { ${client} password="green"; };`).warnings).toEqual([
-      `/jaas.conf: no user_<name>="password" in 'Server': no client can log in by SASL`,
+      `/jaas.conf: no user_<name>="password" in 'Server': clients cannot use SASL`,
     ]);
     const [warning] = read(null).warnings;
     expect(warning).toContain("java.security.auth.login.config: is not set");

@@ -99,7 +99,7 @@ test.each([
   const parse = () =>
     parseServerConfig(`dataDir=/data\nclientPort=2181\n${line}\n`, "zoo.cfg", () => "1");
   expect(parse).toThrow(
-    /zoo.cfg:3: ensemble.*: expected (paths with commas|local or linearizable)/u,
+    /zoo.cfg:3: ensemble.*: expected (comma-separated paths|local or linearizable)/u,
   );
 });
 

@@ -177,7 +177,7 @@ describe("ensemble up", () => {
     ["a bad option", YAML, ["--host", "zk1"], "Expected an IP address of this machine"],
     ["no room", YAML, ["--admin-port-base", "65535"], "--admin-port-base: expected room for 3"],
     ["no folder", YAML, ["--data-dir", ""], "Expected a directory."],
-    ["a file in the way", YAML, ["--data-dir", "e.yaml/data"], /Cannot create .*: a file exists/u],
+    ["a file in the way", YAML, ["--data-dir", "e.yaml/data"], /Cannot create .*not a directory/u],
   ])("refuses %s with a one-line error", async (what, yaml, flags, message) => {
     const folder = yaml === null ? temporaryFolder() : folderWith(yaml);
     const run = CommandRun.up(folder, ...flags);

@@ -100,7 +100,7 @@ test("TextServer answers probes, and refuses unknown pages and other methods", a
   expect(await read("/readyz?verbose")).toEqual([200, "ok\n"]);
   problems.push("One thing", "another");
   expect(await read("/readyz")).toEqual([503, "One thing\nanother\n"]);
-  expect(await read("/toString")).toEqual([404, "There is no such page\n"]);
+  expect(await read("/toString")).toEqual([404, "Not found\n"]);
   expect(await read("/readyz", "POST")).toEqual([405, "Only GET and HEAD\n"]);
 });
 

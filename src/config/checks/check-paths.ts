@@ -1,6 +1,6 @@
 /**
  * Finds mistakes in settings that are paths. ZooKeeper takes such a text literally: it creates a
- * folder named `"` or `~` in its working folder, and starts there with an empty tree.
+ * directory named `"` or `~` in its working directory, and starts there with an empty tree.
  */
 import { isAbsolute, resolve } from "node:path";
 import type { ConfigValues } from "../syntax/config-values.ts";
@@ -21,15 +21,15 @@ const FILES: readonly string[] = [
 /** Patterns that a path is unlikely to contain, and what to write instead. */
 const MISTAKES: readonly (readonly [pattern: RegExp, expected: string])[] = [
   [/^["'].*["']$/u, "a path without quotes around it"],
-  [/\s[#!](?![0-9])/u, "a path alone"],
-  [/^~/u, "a path in full: '~' stands for no folder here"],
-  [/^\$|\$\{/u, "a path in full: variables are not replaced here"],
+  [/\s[#!](?![0-9])/u, "only a path"],
+  [/^~/u, "a full path: '~' is not expanded"],
+  [/^\$|\$\{/u, "a full path: variables are not expanded"],
   [/^[A-Za-z]:.*=/u, String.raw`'/' or '\\' in a path: a '\' at its end joins the next line`],
   [/^[A-Za-z]:[^/\\]|[\t\n\r\f]/u, String.raw`'/' or '\\' in a path: one '\' is an escape`],
 ];
 
 /**
- * Adds a warning for each data folder whose location depends on where the server is started.
+ * Adds a warning for each data directory whose location depends on where the server is started.
  *
  * @throws ConfigError for a path that is an obvious mistake.
  */
@@ -45,7 +45,7 @@ export function checkPaths(values: ConfigValues, warnings: ConfigWarning[]): voi
       values.warning(
         "data_folder",
         name,
-        `depends on where the server is started: now ${resolve(text)}`,
+        `is relative to the working directory: using ${resolve(text)}`,
       ),
     );
   }

@@ -27,10 +27,7 @@ export function findSettingProblems(
     const known = findConfigKey(key);
     if (known === null) problems.set(key, `${key}: unknown setting${hintFor(key)}`);
     else if (isUsedText(known) && (typed[key] ?? value) !== value) {
-      problems.set(
-        key,
-        `${key}: expected a text in quotes: without them YAML makes ${value} of it`,
-      );
+      problems.set(key, `${key}: expected a quoted string: YAML converts it to ${value}`);
     }
   }
   const missing = addRefused(problems, config);

@@ -1,6 +1,6 @@
 /**
  * Suggests the right path when a user confuses the files of `ensemble up`. It keeps the settings of
- * a member beside the folder that holds the files of the member's server.
+ * a member beside the directory that holds the files of the member's server.
  */
 import { existsSync, readdirSync, statSync } from "node:fs";
 import path from "node:path";
@@ -21,12 +21,12 @@ export function loadMeantConfig(file: string, load: (file: string) => ServerConf
     const folder = isFolder(file) ? file : path.dirname(file);
     const meant = path.join(folder, "data", "zoo.cfg");
     if (!existsSync(path.join(folder, "members")) || !existsSync(meant)) throw error;
-    const expected = `the configuration of a server; did you mean '${meant}'?`;
+    const expected = `a server configuration file; did you mean '${meant}'?`;
     throw new ConfigError({ file, expected }, { cause: error });
   }
 }
 
-/** Returns the folders below or above `folder` that are the `dataDir` of a server. */
+/** Returns the directories below or above `folder` that are the `dataDir` of a server. */
 export function findDataFolders(folder: string): string[] {
   if (path.basename(folder) === "version-2") return [path.dirname(folder)];
   const members = isFolder(folder) ? readdirSync(folder).filter(isMemberName).sort() : [];

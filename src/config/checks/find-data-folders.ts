@@ -1,17 +1,17 @@
 /**
- * Finds existing data in folders whose names have non-ASCII letters. ZooKeeper reads `zoo.cfg` as
- * Latin-1 and names folders in the encoding of its locale. The folder that it created may therefore
- * have another name than the file shows, and a server that used the name in the file would start
- * empty.
+ * Finds existing data in directories whose names have non-ASCII letters. ZooKeeper reads `zoo.cfg`
+ * as Latin-1 and names directories in the encoding of its locale. The directory that it created may
+ * therefore have another name than the file shows, and a server that used the name in the file
+ * would start empty.
  */
 import type { ConfigValues } from "../syntax/config-values.ts";
 import type { ConfigWarning } from "../config-warning.ts";
 
 /**
- * Replaces a `dataDir` or `dataLogDir` without data by the folder that holds the data.
+ * Replaces a `dataDir` or `dataLogDir` without data by the directory that holds the data.
  *
- * @param holdsData - whether a folder holds the data of a server.
- * @throws ConfigError when several possible folders hold data.
+ * @param holdsData - whether a directory holds the data of a server.
+ * @throws ConfigError when several possible directories hold data.
  */
 export function findDataFolders(
   values: ConfigValues,
@@ -27,15 +27,15 @@ export function findDataFolders(
     const list = others.map((folder) => `'${folder}'`).join(" and ");
     if (holdsData(stated)) {
       warnings.push(
-        values.warning("data_folder", name, `data of an earlier start is also in ${list}`),
+        values.warning("data_folder", name, `data from an earlier run is also in ${list}`),
       );
       continue;
     }
-    if (others.length > 1) throw values.error(name, `data in one folder, not in ${list}`);
+    if (others.length > 1) throw values.error(name, `data in one directory, not in ${list}`);
     const property = values.set(name, null);
     if (property !== null) values.set(name, { ...property, value: found });
     warnings.push(
-      values.warning("data_folder", name, `the data is in ${list}: this folder is used`),
+      values.warning("data_folder", name, `the data is in ${list}: using that directory`),
     );
   }
 }

@@ -18,23 +18,23 @@ const UNSAFE_SETTINGS: readonly UnsafeSetting[] = [
     key: "forceSync",
     value: "no",
     isGrave: true,
-    alarm: "THE LOG IS NOT SYNCED",
-    harm: "a power cut loses writes that were acknowledged",
+    alarm: "FSYNC IS DISABLED",
+    harm: "a power failure loses acknowledged writes",
     fix: remove("forceSync"),
   },
   {
     key: "skipACL",
     value: "yes",
     isGrave: true,
-    alarm: "ACCESS LISTS ARE OFF",
-    harm: "every client may read and change every node",
+    alarm: "ACL CHECKS ARE DISABLED",
+    harm: "any client can read and modify any znode",
     fix: remove("skipACL"),
   },
   {
     key: "snapshot.trust.empty",
     value: "true",
     isGrave: false,
-    harm: "a server without its snapshots serves a part only",
+    harm: "a server that loses its snapshots serves incomplete data",
     fix: "Remove it once the server has a snapshot: only the upgrade from 3.4 needs it",
   },
 ];
@@ -48,7 +48,7 @@ export function findUnsafeSettings(texts: ReadonlyMap<string, string>): UnsafeSe
   });
 }
 
-/** Whether a client that passes these schemes has proved who it is. Any passes `ip` or `digest`. */
+/** Whether these schemes really authenticate a client. Any client passes `ip` or `digest`. */
 export function provesIdentity(requiredSchemes: Iterable<string>): boolean {
   return [...requiredSchemes].every((scheme) => scheme !== "ip" && scheme !== "digest");
 }

@@ -1,4 +1,4 @@
-/** Warnings about valid settings whose effect hardly anybody wants. */
+/** Warnings about settings that are valid but probably unintended. */
 import { findWrongWords } from "../four-letter-words.ts";
 import type { ConfigValues } from "../syntax/config-values.ts";
 import type { ConfigWarning } from "../config-warning.ts";
@@ -21,12 +21,12 @@ export function warnOfSilence(
 export function warnOfWrongWords(values: ConfigValues, warnings: ConfigWarning[]): void {
   const key = "4lw.commands.whitelist";
   for (const word of findWrongWords(values.text(key) ?? "")) {
-    const form = "words are in lower case, with commas between them";
-    warnings.push(values.warning("odd_value", key, `'${word}' is no four-letter word: ${form}`));
+    const form = "use a lowercase, comma-separated list";
+    warnings.push(values.warning("odd_value", key, `'${word}' is not a 4lw command: ${form}`));
   }
 }
 
-/** Warns at every start if access control or the sync of the log is switched off. */
+/** Warns at every start if ACL checks or fsync are disabled. */
 export function warnOfDangers(values: ConfigValues, warnings: ConfigWarning[]): void {
   for (const { key, alarm, harm } of findUnsafeSettings(values.texts())) {
     if (alarm !== undefined) warnings.push(values.warning("unsafe", key, `${alarm}: ${harm}`));

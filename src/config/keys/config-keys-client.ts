@@ -4,7 +4,7 @@
  */
 import { fromLine, noEffect, type ConfigKey } from "./config-key.ts";
 
-const ADDED_AT_ONCE = "measurements are added up at once";
+const ADDED_AT_ONCE = "metrics are aggregated immediately";
 
 /** Keys about client connections, sessions and requests. */
 export const CLIENT_KEYS: readonly ConfigKey[] = [
@@ -13,7 +13,7 @@ export const CLIENT_KEYS: readonly ConfigKey[] = [
     kind: "text",
     default: "srvr",
     live: "fourLetterWords",
-    doc: "The four-letter words that the server answers, separated by commas; * for all.",
+    doc: "Comma-separated four-letter words to enable; * enables all.",
   },
   {
     name: "clientPort",
@@ -29,7 +29,7 @@ export const CLIENT_KEYS: readonly ConfigKey[] = [
     from: "line",
     kind: "text",
     default: "every interface",
-    doc: "The address to listen on for clients; 0.0.0.0 is every interface, by IPv4 and IPv6.",
+    doc: "Client listen address; 0.0.0.0 means all IPv4 and IPv6 interfaces.",
   },
   {
     name: "clientPortListenBacklog",
@@ -37,19 +37,15 @@ export const CLIENT_KEYS: readonly ConfigKey[] = [
     kind: "integer",
     default: "-1",
     unit: "connections",
-    doc: "Length of the queue for new connections; -1 uses the system's.",
+    doc: "TCP listen backlog; -1 uses the system default.",
   },
   {
     name: "clientTcpKeepAlive",
     kind: "boolean",
     default: "false",
-    doc: "Whether clients' sockets have TCP keep-alive.",
+    doc: "Enables TCP keep-alive on client connections.",
   },
-  noEffect(
-    "enableEagerACLCheck",
-    "Checks access before a write is forwarded.",
-    "not supported yet",
-  ),
+  noEffect("enableEagerACLCheck", "Checks ACLs before a write is forwarded.", "not supported yet"),
   {
     name: "ensemble.clickhouse",
     kind: "boolean",
@@ -79,7 +75,7 @@ export const CLIENT_KEYS: readonly ConfigKey[] = [
     default: "as many as members read: twice the least jute.maxbuffer",
     unit: "bytes",
     min: 1,
-    doc: "Total length of the paths of one session's ephemeral nodes, plus 4 for each.",
+    doc: "Maximum total length of a session's ephemeral znode paths, plus 4 bytes each.",
   },
   {
     name: "ensemble.replyMaxInBytes",
@@ -88,7 +84,7 @@ export const CLIENT_KEYS: readonly ConfigKey[] = [
     unit: "bytes",
     min: 1,
     max: 2 ** 30,
-    doc: "The longest reply to a multiRead. Twice jute.maxbuffer applies if that is more.",
+    doc: "Maximum multiRead response size. Twice jute.maxbuffer applies if that is larger.",
   },
   noEffect("multiRead.*", "Limits of a multiRead.", "ensemble.replyMaxInBytes limits it"),
   {
@@ -99,7 +95,7 @@ export const CLIENT_KEYS: readonly ConfigKey[] = [
     unit: "bytes",
     min: 1024,
     max: 0x7fffffff,
-    doc: "The longest frame or field accepted.",
+    doc: "Maximum frame or field size, which limits the size of a znode.",
   },
   noEffect("jute.maxbuffer.extrasize", "Allowance above jute.maxbuffer for stored records."),
   {
@@ -133,7 +129,7 @@ export const CLIENT_KEYS: readonly ConfigKey[] = [
     default: "60",
     unit: "connections",
     live: "maxClientCnxns",
-    doc: "Connections from one address; 0 is unlimited.",
+    doc: "Maximum connections per client IP address; 0 is unlimited.",
   },
   {
     name: "maxCnxns",
@@ -142,7 +138,7 @@ export const CLIENT_KEYS: readonly ConfigKey[] = [
     unit: "connections",
     min: 0,
     live: "maxCnxns",
-    doc: "Total number of connections; 0 is unlimited.",
+    doc: "Maximum total connections; 0 is unlimited.",
   },
   {
     name: "ensemble.maxFeeds",
@@ -151,7 +147,7 @@ export const CLIENT_KEYS: readonly ConfigKey[] = [
     unit: "connections",
     min: 0,
     live: "feedsMax",
-    doc: "Archivers that may get all data by the client ports at a time; 0 turns that off.",
+    doc: "Maximum concurrent archiver feeds on the client ports; 0 disables them.",
   },
   {
     name: "ensemble.maxChangeReaders",
@@ -159,21 +155,21 @@ export const CLIENT_KEYS: readonly ConfigKey[] = [
     default: "10000",
     min: 0,
     live: "changeReadersMax",
-    doc: "Loops over `client.changes` that a server feeds at a time; 0 turns that off.",
+    doc: "Maximum concurrent `client.changes` streams per server; 0 disables them.",
   },
   {
     name: "ensemble.reads",
     kind: "text",
     default: "local",
     live: "hasLinearizableReads",
-    doc: "`linearizable` makes each read here show all writes that were acknowledged before it.",
+    doc: "With `linearizable`, each read on this server sees all previously acknowledged writes.",
   },
   {
     name: "ensemble.acl.inherit",
     kind: "text",
     default: null,
     live: "inheritingPaths",
-    doc: "Paths, with commas. Below them, a new node with the open ACL gets its parent's ACL.",
+    doc: "Comma-separated paths below which a new znode with the open ACL inherits its parent's.",
   },
   {
     name: "maxSessionTimeout",
@@ -182,7 +178,7 @@ export const CLIENT_KEYS: readonly ConfigKey[] = [
     default: "20 ticks",
     unit: "ms",
     live: "maxSessionTimeoutMs",
-    doc: "The longest session timeout granted.",
+    doc: "Maximum negotiated session timeout.",
   },
   {
     name: "minSessionTimeout",
@@ -191,7 +187,7 @@ export const CLIENT_KEYS: readonly ConfigKey[] = [
     default: "2 ticks",
     unit: "ms",
     live: "minSessionTimeoutMs",
-    doc: "The shortest session timeout granted.",
+    doc: "Minimum negotiated session timeout.",
   },
   {
     name: "nio.sessionlessCnxnTimeout",
@@ -199,7 +195,7 @@ export const CLIENT_KEYS: readonly ConfigKey[] = [
     default: "10000",
     unit: "ms",
     min: 1,
-    doc: "Silence after which a connection without a session is closed.",
+    doc: "Idle timeout for connections without a session.",
   },
   {
     name: "readonlymode.enabled",
@@ -218,14 +214,14 @@ export const ADMIN_KEYS: readonly ConfigKey[] = [
     name: "admin.commandURL",
     kind: "text",
     default: "/commands",
-    doc: "The path of the admin server's commands.",
+    doc: "URL path prefix for admin commands.",
   },
   {
     name: "admin.enableServer",
     word: "false",
     kind: "boolean",
     default: "true",
-    doc: "Whether there is an admin server: commands and probes over HTTP.",
+    doc: "Enables the admin server, which serves commands and probes over HTTP.",
   },
   noEffect("admin.httpVersion", "The HTTP version of the admin server.", "it is 1.1"),
   {
@@ -235,7 +231,7 @@ export const ADMIN_KEYS: readonly ConfigKey[] = [
     default: "30000",
     unit: "ms",
     min: 0,
-    doc: "Silence after which the admin server closes a connection.",
+    doc: "Idle timeout for admin connections.",
   },
   {
     name: "admin.rateLimiterIntervalInMS",
@@ -246,20 +242,20 @@ export const ADMIN_KEYS: readonly ConfigKey[] = [
     unit: "ms",
     min: 0,
     doc:
-      "The admin server sends one snapshot in a thousandth of this time, as in ZooKeeper: " +
-      "0.3 s by default.",
+      "Minimum interval between snapshot downloads. As in ZooKeeper, the value is divided by " +
+      "1000, so the default is 0.3 s.",
   },
   {
     name: "admin.restore.enabled",
     kind: "boolean",
     default: "true",
-    doc: "The admin command `restore` is always refused: with 501 if on, else with 503.",
+    doc: "The `restore` admin command is always rejected: with 501 if true, otherwise with 503.",
   },
   {
     name: "admin.serverAddress",
     kind: "text",
     default: "127.0.0.1",
-    doc: "The address of the admin server; 0.0.0.0 is every interface, by IPv4 and IPv6.",
+    doc: "Admin listen address; 0.0.0.0 means all IPv4 and IPv6 interfaces.",
   },
   {
     name: "admin.serverPort",
@@ -274,15 +270,15 @@ export const ADMIN_KEYS: readonly ConfigKey[] = [
     name: "admin.snapshot.enabled",
     kind: "boolean",
     default: "true",
-    doc: "Whether the admin server sends snapshots.",
+    doc: "Allows snapshot downloads from the admin server.",
   },
   {
     name: "ensemble.admin.hostNames",
     kind: "text",
     default: null,
     doc:
-      "Further names of the admin server, separated by commas. If set, commands under other " +
-      "names are refused; * allows all, also to browsers on loopback.",
+      "Additional admin host names, comma-separated. If set, commands with any other Host header " +
+      "are rejected; * allows all, even for browsers on loopback.",
   },
   {
     name: "audit.enable",
@@ -299,7 +295,7 @@ export const ADMIN_KEYS: readonly ConfigKey[] = [
     name: "ensemble.audit.file",
     kind: "text",
     default: "zookeeper_audit.log in dataDir",
-    doc: "The file of the audit log; ten earlier ones of 10 MB are kept beside it.",
+    doc: "Audit log file. It is rotated at 10 MB, and ten old files are kept.",
   },
   {
     name: "ensemble.mntrLabels",
@@ -323,7 +319,7 @@ export const ADMIN_KEYS: readonly ConfigKey[] = [
     isStrict: false,
     kind: "boolean",
     default: "true",
-    doc: "Whether Prometheus also gets the metrics of the process and of Node.js.",
+    doc: "Exports process and Node.js metrics to Prometheus.",
   },
   {
     name: "metricsProvider.httpHost",
@@ -341,9 +337,9 @@ export const ADMIN_KEYS: readonly ConfigKey[] = [
     doc: "The port for Prometheus, 0 to 65535; used only by its provider.",
   },
   ...[
-    noEffect("metricsProvider.maxQueueSize", "Bounds a queue of measurements.", "there is none"),
-    noEffect("metricsProvider.numWorkerThreads", "Threads for measurements.", ADDED_AT_ONCE),
-    noEffect("metricsProvider.workerShutdownTimeoutMs", "Waits for threads.", ADDED_AT_ONCE),
-    noEffect("metricsProvider.*", "How metrics are exported.", "only Prometheus's are exported"),
+    noEffect("metricsProvider.maxQueueSize", "Size of the metrics queue.", "there is none"),
+    noEffect("metricsProvider.numWorkerThreads", "Metrics worker threads.", ADDED_AT_ONCE),
+    noEffect("metricsProvider.workerShutdownTimeoutMs", "Shutdown timeout.", ADDED_AT_ONCE),
+    noEffect("metricsProvider.*", "How metrics are exported.", "only Prometheus is supported"),
   ].map((key) => fromLine(key)),
 ];

@@ -23,7 +23,7 @@ export const DISK_KEYS: readonly ConfigKey[] = [
     kind: "integer",
     default: "3",
     unit: "snapshots",
-    doc: "Snapshots that a purge keeps, with the logs they need; never fewer than 3.",
+    doc: "Number of snapshots to retain, with the logs they need; at least 3.",
   },
   {
     name: "commitLogCount",
@@ -40,20 +40,20 @@ export const DISK_KEYS: readonly ConfigKey[] = [
     from: "line",
     kind: "text",
     default: null,
-    doc: "The folder of snapshots, epoch files and myid; required.",
+    doc: "Directory for snapshots, epoch files and myid; required.",
   },
   {
     name: "dataLogDir",
     from: "line",
     kind: "text",
     default: "dataDir",
-    doc: "The folder of transaction logs.",
+    doc: "Directory for transaction logs.",
   },
   {
     name: "datadir.autocreate",
     kind: "boolean",
     default: "true",
-    doc: "Whether missing data folders are created; if not, they must hold a version-2.",
+    doc: "Creates missing data directories. If false, they must already contain `version-2`.",
   },
   {
     name: "db.autocreate",
@@ -68,8 +68,8 @@ export const DISK_KEYS: readonly ConfigKey[] = [
   ),
   noEffect(
     "flushDelay",
-    "Delays the log's sync until more has gathered.",
-    "transactions that arrive during a sync are part of the next one, so waiting would " +
+    "Delays fsync to batch more transactions.",
+    "transactions that arrive during an fsync are batched into the next one, so waiting would " +
       "only add latency",
   ),
   {
@@ -78,23 +78,22 @@ export const DISK_KEYS: readonly ConfigKey[] = [
     default: "syncLimit ticks",
     unit: "ms",
     min: 100,
-    doc: "Duration of a sync after which a leader steps down and a server is not ready.",
+    doc: "If an fsync takes longer, a leader steps down and any server reports not ready.",
   },
   {
     name: "ensemble.resyncOnMismatch",
     kind: "boolean",
     default: "true",
     doc:
-      "Whether a server whose tree differs from a quorum's sets its data aside and fetches the " +
-      "leader's. If not, it only reports the difference, " +
-      "and may be elected with its other data.",
+      "Whether a diverged server sets its data aside and resynchronises from the leader. If " +
+      "false, it only reports the mismatch, and may be elected with its diverged data.",
   },
   {
     name: "forceSync",
     word: "no",
     kind: "boolean",
     default: "yes",
-    doc: "Whether a transaction is on disk before it is acknowledged.",
+    doc: "Whether to fsync each transaction before acknowledging it.",
   },
   {
     name: "fsync.warningthresholdms",
@@ -102,17 +101,17 @@ export const DISK_KEYS: readonly ConfigKey[] = [
     kind: "integer",
     default: "1000",
     unit: "ms",
-    doc: "Duration after which a sync of the log is reported as slow.",
+    doc: "Threshold for the slow fsync warning.",
   },
   noEffect(
     "maxBatchSize",
-    "Transactions written before the log is synced.",
-    "each sync covers all waiting transactions",
+    "Maximum transactions per fsync.",
+    "each fsync covers all pending transactions",
   ),
   noEffect(
     "maxWriteQueuePollTime",
-    "Time to wait for more transactions before the log's sync.",
-    "the log is synced as soon as there is something to sync",
+    "Time to wait for more transactions before an fsync.",
+    "fsync starts as soon as a transaction is pending",
   ),
   {
     name: "preAllocSize",
@@ -121,7 +120,7 @@ export const DISK_KEYS: readonly ConfigKey[] = [
     default: "65536",
     unit: "KiB",
     max: 4194304,
-    doc: "The step in which log files grow.",
+    doc: "Preallocation block size for transaction log files.",
   },
   noEffect(
     "serializeLastProcessedZxid.enabled",
@@ -136,15 +135,15 @@ export const DISK_KEYS: readonly ConfigKey[] = [
     unit: "transactions",
     min: 2,
     doc:
-      "Transactions between snapshots, randomised from half of it. If it is not set, a tree of " +
-      "more than a million nodes gets a tenth of their number.",
+      "Maximum transactions between snapshots, randomised down to half. If unset, a tree with " +
+      "over a million znodes uses a tenth of its znode count.",
   },
   {
     name: "snapSizeLimitInKb",
     kind: "integer",
     default: "4194304",
     unit: "KiB",
-    doc: "Size of the log between snapshots, randomised from half of it; 0 or less is unlimited.",
+    doc: "Maximum log size between snapshots, randomised down to half; 0 or less is unlimited.",
   },
   {
     name: "snapshot.compression.method",
@@ -172,6 +171,6 @@ export const DISK_KEYS: readonly ConfigKey[] = [
     kind: "integer",
     default: "-1",
     unit: "KiB",
-    doc: "Size at which a log file is closed; 0 or less is unlimited.",
+    doc: "Size at which the transaction log rolls over; 0 or less is unlimited.",
   },
 ];

@@ -6,12 +6,12 @@ export const ENCRYPTION_KEYS: readonly ConfigKey[] = [
     name: "ensemble.encryption.keyFile",
     kind: "text",
     default: null,
-    doc: "A file of keys for logs and snapshots. The first key encrypts, and all keys decrypt.",
+    doc: "Key file for encrypting logs and snapshots at rest. The first key encrypts; all decrypt.",
   },
   {
     name: "ensemble.encryption.decryptOnly",
     kind: "boolean",
     default: "false",
-    doc: "Whether new logs and snapshots are plain although there is a key file.",
+    doc: "Writes new logs and snapshots unencrypted, using the key file only to decrypt.",
   },
 ];

@@ -37,11 +37,11 @@ export const JVM_KEYS: readonly ConfigKey[] = [
   "watcherCleanThreadsNum",
   "watcherCleanThreshold",
 ]
-  .map((name) => noEffect(name, "A detail of the Java server."))
+  .map((name) => noEffect(name, "Specific to the Java server."))
   .concat(
-    fromLine(noEffect("jvm.pause.monitor", "Watches for pauses of the Java machine."), "boolean"),
+    fromLine(noEffect("jvm.pause.monitor", "Monitors JVM pauses."), "boolean"),
     ["jvm.pause.info-threshold.ms", "jvm.pause.sleep.time.ms", "jvm.pause.warn-threshold.ms"].map(
-      (name) => fromLine(noEffect(name, "A detail of that."), "integer"),
+      (name) => fromLine(noEffect(name, "Tunes the JVM pause monitor."), "integer"),
     ),
   );
 

@@ -8,7 +8,7 @@ function limit(name: string, what: string): ConfigKey {
     default: "0",
     min: 0,
     live: "identityLimits",
-    doc: `${what} of one identity at one server; 0 is unlimited.`,
+    doc: `${what} allowed per identity on each server; 0 is unlimited.`,
   };
 }
 
@@ -19,10 +19,10 @@ export const IDENTITY_LIMIT_KEYS: readonly ConfigKey[] = [
   limit("connections", "Connections"),
   {
     name: "ensemble.limits.*",
-    // For a text, the chart would demand quotes around the limits.
+    // If it were `text`, the chart would require quoted limits.
     kind: "integer",
     default: null,
     live: "identityLimits",
-    doc: "[Rules](../security/limits.md#rules) that give `<rule>.identity` other limits.",
+    doc: "[Rules](../security/limits.md#rules) that override the limits for `<rule>.identity`.",
   },
 ];

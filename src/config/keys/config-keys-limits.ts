@@ -1,10 +1,10 @@
 /**
- * Keys that limit how fast clients may open sessions and how many requests they may have under way,
+ * Keys that limit how fast clients may open sessions and how many requests they may have in flight,
  * a part of the table in `config-keys.ts`. `config-key.ts` explains the columns.
  */
 import { noEffect, type ConfigKey } from "./config-key.ts";
 
-const NOT_READ = "requests that must wait stay in their sockets, unread";
+const NOT_READ = "throttled requests stay unread in the socket buffer";
 
 /** Keys about throttles. */
 export const LIMIT_KEYS: readonly ConfigKey[] = [
@@ -16,7 +16,7 @@ export const LIMIT_KEYS: readonly ConfigKey[] = [
     unit: "sessions",
     min: 0,
     live: "connectionThrottle",
-    doc: "Sessions that may be opened at once; 0 turns the throttle off.",
+    doc: "Token bucket size for opening sessions; 0 disables the throttle.",
   },
   {
     name: "connection_throttle_fill_time",
@@ -26,7 +26,7 @@ export const LIMIT_KEYS: readonly ConfigKey[] = [
     unit: "ms",
     min: 1,
     live: "connectionThrottle",
-    doc: "Interval at which the number of tokens in the next key is returned.",
+    doc: "Token refill interval.",
   },
   {
     name: "connection_throttle_fill_count",
@@ -36,7 +36,7 @@ export const LIMIT_KEYS: readonly ConfigKey[] = [
     unit: "sessions",
     min: 0,
     live: "connectionThrottle",
-    doc: "Tokens that are returned in each interval.",
+    doc: "Tokens added per refill interval.",
   },
   {
     name: "connection_throttle_freeze_time",
@@ -46,7 +46,7 @@ export const LIMIT_KEYS: readonly ConfigKey[] = [
     unit: "ms",
     min: -1,
     live: "connectionThrottle",
-    doc: "Least time between changes of the drop chance; -1 drops none by chance.",
+    doc: "Minimum interval between drop probability changes; -1 disables random drops.",
   },
   {
     name: "connection_throttle_drop_increase",
@@ -58,7 +58,7 @@ export const LIMIT_KEYS: readonly ConfigKey[] = [
     min: 0,
     max: 1,
     live: "connectionThrottle",
-    doc: "By how much the drop chance grows while no tokens are left.",
+    doc: "Increase in drop probability while the bucket is empty.",
   },
   {
     name: "connection_throttle_drop_decrease",
@@ -70,7 +70,7 @@ export const LIMIT_KEYS: readonly ConfigKey[] = [
     min: 0,
     max: 1,
     live: "connectionThrottle",
-    doc: "By how much the drop chance shrinks while few tokens are missing.",
+    doc: "Decrease in drop probability while the bucket is nearly full.",
   },
   {
     name: "connection_throttle_decrease_ratio",
@@ -82,14 +82,14 @@ export const LIMIT_KEYS: readonly ConfigKey[] = [
     min: 0,
     max: 1,
     live: "connectionThrottle",
-    doc: "Share of the tokens that counts as few.",
+    doc: "Fraction of tokens that may be missing from a bucket that counts as nearly full.",
   },
   {
     name: "connection_throttle_weight_enabled",
     kind: "boolean",
     default: "false",
     live: "connectionThrottle",
-    doc: "Whether kinds of sessions take different numbers of tokens.",
+    doc: "Whether the token cost depends on the session type.",
   },
   {
     name: "connection_throttle_global_session_weight",
@@ -125,9 +125,8 @@ export const LIMIT_KEYS: readonly ConfigKey[] = [
     unit: "requests",
     live: "globalOutstandingLimit",
     doc:
-      "Maximum number of requests under way. Above it, the server stops reading " +
-      "connections that have one. With three or more voters, each allows this number " +
-      "divided by the number of voters less one.",
+      "Maximum outstanding requests. Above it, the server stops reading from connections that " +
+      "have one. With n voters (n > 2), each allows this number divided by n - 1.",
   },
   {
     name: "largeRequestMaxBytes",
@@ -135,7 +134,7 @@ export const LIMIT_KEYS: readonly ConfigKey[] = [
     default: "104857600",
     unit: "bytes",
     min: 1,
-    doc: "Total size of large requests under way; a request above it closes its connection.",
+    doc: "Maximum total size of large requests in flight. Exceeding it closes the connection.",
   },
   {
     name: "largeRequestThreshold",
@@ -152,9 +151,7 @@ export const LIMIT_KEYS: readonly ConfigKey[] = [
     default: "0",
     unit: "requests",
     min: 0,
-    doc:
-      "Number of requests under way at which the server stops reading connections; 0 is " +
-      "unlimited.",
+    doc: "Outstanding requests at which the server stops reading connections; 0 is unlimited.",
   },
   {
     name: "throttled_op_wait_time",
@@ -163,7 +160,7 @@ export const LIMIT_KEYS: readonly ConfigKey[] = [
     default: "0",
     unit: "ms",
     min: 0,
-    doc: "Waiting time after which a request fails with ThrottledOp; 0: never.",
+    doc: "Queue time after which a request fails with ThrottledOp; 0 disables it.",
   },
   {
     ...noEffect(
@@ -174,7 +171,7 @@ export const LIMIT_KEYS: readonly ConfigKey[] = [
     aliases: ["requestThrottleStallTime"],
   },
   {
-    ...noEffect("request_throttle_drop_stale", "Drops requests nobody waits for.", NOT_READ),
+    ...noEffect("request_throttle_drop_stale", "Drops stale requests.", NOT_READ),
     aliases: ["requestThrottleDropStale"],
   },
   {
@@ -184,7 +181,7 @@ export const LIMIT_KEYS: readonly ConfigKey[] = [
   {
     ...noEffect(
       "request_stale_connection_check",
-      "Counts requests of closed connections.",
+      "Treats requests on closed connections as stale.",
       NOT_READ,
     ),
     aliases: ["requestStaleConnectionCheck"],

@@ -9,7 +9,7 @@ export const OBSERVER_KEYS: readonly ConfigKey[] = [
     default: "200",
     unit: "ms",
     min: 0,
-    doc: "Longest random pause before an observer without a leader searches again.",
+    doc: "Maximum random delay before an observer that lost its leader looks for a new one.",
   },
   {
     name: "observer.reconnectDelayMs",
@@ -17,7 +17,7 @@ export const OBSERVER_KEYS: readonly ConfigKey[] = [
     default: "0",
     unit: "ms",
     min: 0,
-    doc: "Longest random pause before an observer connects to the leader.",
+    doc: "Maximum random delay before an observer connects to the leader.",
   },
   {
     name: "observerMasterPort",

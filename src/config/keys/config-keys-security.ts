@@ -19,9 +19,9 @@ function flag(name: string, defaultText: "true" | "false", doc: string): ConfigK
 /** Keys about client authentication and access control. */
 const AUTH_KEYS: readonly ConfigKey[] = [
   flag("allowSaslFailedClients", "false", "Whether a client that fails SASL stays connected."),
-  text("authProvider.*", null, "Adds one of ZooKeeper's own authentication providers, by class."),
+  text("authProvider.*", null, "Enables a built-in ZooKeeper authentication provider, by class."),
   text("DigestAuthenticationProvider.digestAlg", "SHA1", "The hash of the digest scheme."),
-  flag("DigestAuthenticationProvider.enabled", "true", "Whether there is a digest scheme."),
+  flag("DigestAuthenticationProvider.enabled", "true", "Enables the digest scheme."),
   text(
     "DigestAuthenticationProvider.superDigest",
     null,
@@ -30,13 +30,13 @@ const AUTH_KEYS: readonly ConfigKey[] = [
   text(
     "ensemble.operatorDigest",
     null,
-    "`user:<base64 of the SHA-256 of user:password>` of an operator; it may do what super may.",
+    "`user:<base64 of the SHA-256 of user:password>` for the operator, with superuser access.",
   ),
   flag("enforce.auth.enabled", "false", "Whether clients must authenticate before any request."),
   text(
     "enforce.auth.schemes",
     null,
-    "The schemes of which one is then required, separated by commas; `super` admits superusers.",
+    "Comma-separated schemes, one of which clients must use; `super` admits superusers.",
   ),
   text(
     "ensembleAuthName",
@@ -84,7 +84,7 @@ const AUTH_KEYS: readonly ConfigKey[] = [
   refused(
     "letAnySaslUserDoX",
     "Makes every SASL user match one id.",
-    "it would let users act as others",
+    "it would allow impersonation",
     [""],
   ),
   noEffect(
@@ -100,22 +100,18 @@ const AUTH_KEYS: readonly ConfigKey[] = [
     word: "yes",
     kind: "boolean",
     default: "no",
-    doc: "Whether access lists are ignored.",
+    doc: "Disables ACL checks.",
   },
-  text("superUser", null, "A SASL user with all rights."),
-  text("superUser.*", null, "More SASL users with all rights."),
-  text(
-    "X509AuthenticationProvider.superUser",
-    null,
-    "The subject of a client certificate with all rights.",
-  ),
+  text("superUser", null, "A SASL superuser."),
+  text("superUser.*", null, "Additional SASL superusers."),
+  text("X509AuthenticationProvider.superUser", null, "The superuser's client certificate subject."),
 ];
 
 /** Keys about TLS for clients. */
 const TLS_KEYS: readonly ConfigKey[] = [
   noEffect(
     "client.certReload",
-    "Loads changed certificates.",
+    "Reloads rotated certificates.",
     "changed files are always read at the next connection",
   ),
   flag("client.portUnification", "false", "Whether the client port also accepts TLS."),
@@ -133,7 +129,7 @@ const TLS_KEYS: readonly ConfigKey[] = [
   flag(
     "ssl.allowReverseDnsLookup",
     "false",
-    "Whether a client's certificate may name the host that its address has in DNS.",
+    "Whether a client's certificate may match the reverse DNS name of its address.",
   ),
   refused("ssl.authProvider", "Verifies certificates.", "Java classes cannot be loaded", ["x509"]),
   text("ssl.ciphersuites", null, "The cipher suites by their standard names, separated by commas."),
@@ -143,50 +139,50 @@ const TLS_KEYS: readonly ConfigKey[] = [
     "false",
     "Whether a client's certificate must name the address that it connects from.",
   ),
-  refused("ssl.context.supplier.class", "Makes the TLS context.", "it is a Java class", [""]),
+  refused("ssl.context.supplier.class", "Creates the TLS context.", "it is a Java class", [""]),
   refusedIfOn(
     "ssl.crl",
     "Fetches revocation lists.",
     "Node cannot fetch them; use ensemble.ssl.crlFile",
   ),
-  text("ssl.enabledProtocols", "ssl.protocol", "The versions of TLS, separated by commas."),
+  text("ssl.enabledProtocols", "ssl.protocol", "Comma-separated TLS versions."),
   {
     name: "ssl.handshakeDetectionTimeoutMillis",
     kind: "integer",
     default: "5000",
     unit: "ms",
     min: 1,
-    doc: "Time for a client to complete the TLS handshake.",
+    doc: "TLS handshake timeout for clients.",
   },
   flag("ssl.hostnameVerification", "true", "Allows ssl.clientHostnameVerification."),
-  text("ssl.keyStore.location", null, "The file of the server's key and certificates."),
+  text("ssl.keyStore.location", null, "Key store with the server's key and certificates."),
   text("ssl.keyStore.password", null, "The password of that file and its key."),
-  text("ssl.keyStore.passwordPath", null, "A file with the password, instead of it."),
+  text("ssl.keyStore.passwordPath", null, "File to read the password from."),
   text("ssl.keyStore.type", "by its content", "PEM, JKS or PKCS12."),
-  refusedIfOn("ssl.ocsp", "Asks whether certificates are revoked.", "Node cannot ask"),
-  text("ssl.protocol", "TLS", "The one version of TLS, or TLS for 1.2 and 1.3."),
+  refusedIfOn("ssl.ocsp", "Checks revocation with OCSP.", "Node does not support it"),
+  text("ssl.protocol", "TLS", "A single TLS version, or TLS for 1.2 and 1.3."),
   noEffect("ssl.sslProvider", "Chooses a TLS library of Java.", "it is OpenSSL"),
-  text("ssl.trustStore.location", null, "The file with the certificates of trusted authorities."),
+  text("ssl.trustStore.location", null, "Trust store with the CA certificates."),
   text("ssl.trustStore.password", null, "The password of that file."),
-  text("ssl.trustStore.passwordPath", null, "A file with the password, instead of it."),
+  text("ssl.trustStore.passwordPath", null, "File to read the password from."),
   text("ssl.trustStore.type", "by its content", "PEM, JKS or PKCS12."),
 ];
 
 /** Keys about security between servers. */
 const QUORUM_SECURITY_KEYS: readonly ConfigKey[] = [
   ...[
-    flag("quorum.auth.enableSasl", "false", "Whether other servers may log in by SASL."),
-    flag("quorum.auth.learnerRequireSasl", "false", "Whether this server logs in to the others."),
-    flag("quorum.auth.serverRequireSasl", "false", "Whether other servers must log in."),
+    flag("quorum.auth.enableSasl", "false", "Enables SASL authentication between servers."),
+    flag("quorum.auth.learnerRequireSasl", "false", "Authenticates this server to its peers."),
+    flag("quorum.auth.serverRequireSasl", "false", "Requires peers to authenticate."),
     text(
       "quorum.auth.learner.saslLoginContext",
       "QuorumLearner",
-      "The section of the JAAS file that this server logs in with.",
+      "The JAAS section with this server's credentials.",
     ),
     text(
       "quorum.auth.server.saslLoginContext",
       "QuorumServer",
-      "The section of the JAAS file that checks the logins of other servers.",
+      "The JAAS section that authenticates peers.",
     ),
     text(
       "quorum.auth.kerberos.servicePrincipal",

@@ -23,7 +23,7 @@ export const QUORUM_KEYS: readonly ConfigKey[] = [
     default: "5000",
     unit: "ms",
     min: 1,
-    doc: "Time to open a connection to a peer's election port.",
+    doc: "Connect timeout for a peer's election port.",
   },
   fromLine(
     noEffect(
@@ -38,7 +38,7 @@ export const QUORUM_KEYS: readonly ConfigKey[] = [
     from: "line",
     kind: "text",
     default: null,
-    doc: "The file with the members' lines. Its name ends with their version.",
+    doc: "File with the server lines. Its suffix is the configuration version.",
   },
   fromLine(refused("electionAlg", "The election's algorithm.", "only algorithm 3 exists", ["3"])),
   {
@@ -47,17 +47,15 @@ export const QUORUM_KEYS: readonly ConfigKey[] = [
     default: "3",
     unit: "attempts",
     min: 0,
-    doc:
-      "How often a starting server tries to open its election port, once a second, before " +
-      "it ends. 0: without limit.",
+    doc: "Attempts to bind the election port, one per second, before exiting; 0 is unlimited.",
   },
   {
     name: "ensemble.bootstrap",
     kind: "text",
     default: "automatic",
     doc:
-      "Whether an empty disk votes: automatic, as in ZooKeeper, " +
-      "or explicit: only once, with an `initialize` file.",
+      "When a server with an empty disk may vote: `automatic` (always, as in ZooKeeper) or " +
+      "`explicit` (only once, with an `initialize` file).",
   },
   {
     name: "ensemble.id",
@@ -72,15 +70,15 @@ export const QUORUM_KEYS: readonly ConfigKey[] = [
     kind: "boolean",
     default: null,
     doc:
-      "Whether a create2 inside a multi is logged as create2, which ZooKeeper before 3.7.2, " +
-      "3.8.0 and 3.8.1 lose, or as create. If not set: only for the clients of ZooKeeper " +
-      "members, which otherwise get no stat.",
+      "Logs a create2 inside a multi as create2 instead of create. ZooKeeper before 3.7.2, and " +
+      "3.8.0 and 3.8.1, lose such entries. If unset, applies only to clients of ZooKeeper " +
+      "members, which would otherwise get no stat.",
   },
   {
     name: "ensemble.joiners",
     kind: "boolean",
     default: "false",
-    doc: "Whether servers that are not members may connect and learn.",
+    doc: "Allows non-members to connect and replicate.",
   },
   {
     name: "emulate353TTLNodes",
@@ -97,7 +95,7 @@ export const QUORUM_KEYS: readonly ConfigKey[] = [
     unit: "bytes",
     min: 1024,
     max: 0x7fffffff,
-    doc: "The jute.maxbuffer of ZooKeeper members. With one of them, no request may be longer.",
+    doc: "The jute.maxbuffer of ZooKeeper members. It caps the request size in a mixed ensemble.",
   },
   {
     name: "extendedTypesEnabled",
@@ -111,7 +109,7 @@ export const QUORUM_KEYS: readonly ConfigKey[] = [
     default: "60000",
     unit: "ms",
     min: 1,
-    doc: "The longest pause between repeated votes. It is never above five times the shortest.",
+    doc: "Maximum interval between vote retransmissions, capped at five times the minimum.",
   },
   {
     name: "fastleader.minNotificationInterval",
@@ -119,7 +117,7 @@ export const QUORUM_KEYS: readonly ConfigKey[] = [
     default: "200",
     unit: "ms",
     min: 1,
-    doc: "The first pause between repeated votes.",
+    doc: "Initial interval between vote retransmissions.",
   },
   {
     name: "ensemble.memoryGuard",
@@ -143,8 +141,8 @@ export const QUORUM_KEYS: readonly ConfigKey[] = [
     unit: "KiB",
     min: 1024,
     doc:
-      "Data that may wait for a slow learner before it is dropped; four times as much if " +
-      "the quorum needs it. The default is less below 2 GiB of memory.",
+      "Send queue size at which a slow learner is dropped; four times as much if the quorum " +
+      "depends on it. The default is lower with less than 2 GiB of memory.",
   },
   {
     name: "group.*",
@@ -159,7 +157,7 @@ export const QUORUM_KEYS: readonly ConfigKey[] = [
     kind: "integer",
     default: null,
     unit: "ticks",
-    doc: "Time for a learner to connect and synchronise; required in a quorum.",
+    doc: "Timeout for a learner to connect and synchronise; required unless standalone.",
   },
   {
     name: "leader.maxTimeToWaitForEpoch",
@@ -192,20 +190,20 @@ export const QUORUM_KEYS: readonly ConfigKey[] = [
     "boolean",
   ),
   fromLine(
-    noEffect("multiAddress.reachabilityCheckEnabled", "Tries them before use.", ONE_ADDRESS),
+    noEffect("multiAddress.reachabilityCheckEnabled", "Probes each address.", ONE_ADDRESS),
     "boolean",
   ),
   fromLine(
-    noEffect("multiAddress.reachabilityCheckTimeoutMs", "Time for that.", ONE_ADDRESS),
+    noEffect("multiAddress.reachabilityCheckTimeoutMs", "Probe timeout.", ONE_ADDRESS),
     "integer",
   ),
-  fromLine(refused("oraclePath", "Decides between two servers.", "quorums are majorities", [""])),
+  fromLine(refused("oraclePath", "Tiebreaker for two servers.", "quorums are majorities", [""])),
   {
     name: "peerType",
     from: "line",
     kind: "text",
     default: "participant",
-    doc: "This server's role, participant or observer; its server line decides.",
+    doc: "This server's role, participant or observer. Its server line takes precedence.",
   },
   fromLine(noEffect("quorum.cnxn.threads.size", "Threads for authentication."), "integer"),
   noEffect("quorumCnxnTimeoutMs", "Read timeout of election connections."),
@@ -241,14 +239,14 @@ export const QUORUM_KEYS: readonly ConfigKey[] = [
     noEffect("syncEnabled", "Lets observers keep a log and snapshots.", "always done"),
     "boolean",
   ),
-  noEffect("observer.syncEnabled", "The same, and wins over it.", "always done"),
+  noEffect("observer.syncEnabled", "Overrides syncEnabled.", "always done"),
   {
     name: "syncLimit",
     from: "line",
     kind: "integer",
     default: null,
     unit: "ticks",
-    doc: "Silence after which a peer counts as down; required in a quorum.",
+    doc: "Heartbeat timeout after which a peer is considered down; required unless standalone.",
   },
   {
     name: "tcpKeepAlive",
@@ -297,6 +295,6 @@ export const QUORUM_KEYS: readonly ConfigKey[] = [
     default: "10000",
     unit: "nodes",
     min: 1,
-    doc: "Container and TTL nodes that are removed in a minute.",
+    doc: "Maximum container and TTL znodes deleted per minute.",
   },
 ];

@@ -13,26 +13,26 @@ function row(name: string, value: string | boolean | null, doc: string): ConfigK
 function storeRows(prefix: string): ConfigKey[] {
   const contents = {
     keyStore: "the server's key and certificates",
-    trustStore: "trusted authorities",
+    trustStore: "the trusted CA certificates",
   };
   return Object.entries(contents).flatMap(([store, content]) => [
     row(`${prefix}.${store}.location`, null, `The file with ${content}.`),
     row(`${prefix}.${store}.password`, null, "The password of that file."),
-    row(`${prefix}.${store}.passwordPath`, null, "A file with the password, instead of it."),
+    row(`${prefix}.${store}.passwordPath`, null, "File to read the password from."),
     row(`${prefix}.${store}.type`, "by its content", "PEM, JKS or PKCS12."),
   ]);
 }
 
 const ONLY_WITHOUT_TLS = "it needs Java; with TLS between servers it must be off";
 const SUITES = "The cipher suites by their standard names, separated by commas.";
-const VERSIONS = "The versions of TLS, separated by commas.";
+const VERSIONS = "Comma-separated TLS versions.";
 
 const LIVE_QUORUM_KEYS: readonly ConfigKey[] = [
   fromLine(row("sslQuorum", false, "Whether the server connects to other servers with TLS.")),
   fromLine(row("portUnification", false, "Whether other servers may connect with or without TLS.")),
   ...storeRows("ssl.quorum"),
   row("ssl.quorum.ciphersuites", null, SUITES),
-  row("ssl.quorum.clientAuth", "need", "Certificates of servers that connect: none, want or need."),
+  row("ssl.quorum.clientAuth", "need", "Mutual TLS between servers: none, want or need."),
   row(
     "ssl.quorum.clientHostnameVerification",
     true,
@@ -45,10 +45,10 @@ const LIVE_QUORUM_KEYS: readonly ConfigKey[] = [
     default: "5000",
     unit: "ms",
     min: 1,
-    doc: "Time for another server to complete the TLS handshake.",
+    doc: "TLS handshake timeout for peers.",
   },
-  row("ssl.quorum.hostnameVerification", true, "Whether hosts in certificates are checked at all."),
-  row("ssl.quorum.protocol", "TLS", "The one version of TLS, or TLS for 1.2 and 1.3."),
+  row("ssl.quorum.hostnameVerification", true, "Enables hostname verification between servers."),
+  row("ssl.quorum.protocol", "TLS", "A single TLS version, or TLS for 1.2 and 1.3."),
   row("ensemble.ssl.quorum.crlFile", null, "A PEM file with revocation lists for servers."),
   row(
     "ensemble.ssl.quorum.guests",
@@ -67,9 +67,9 @@ const UNUSED_QUORUM_KEYS: readonly ConfigKey[] = [
     "Compares certificates with names from the DNS.",
     "certificates are compared with the hosts of server.N",
   ),
-  noEffect("ssl.quorum.context.supplier.class", "Makes the TLS context.", ONLY_WITHOUT_TLS),
+  noEffect("ssl.quorum.context.supplier.class", "Creates the TLS context.", ONLY_WITHOUT_TLS),
   noEffect("ssl.quorum.crl", "Fetches revocation lists.", ONLY_WITHOUT_TLS),
-  noEffect("ssl.quorum.ocsp", "Asks whether certificates are revoked.", ONLY_WITHOUT_TLS),
+  noEffect("ssl.quorum.ocsp", "Checks revocation with OCSP.", ONLY_WITHOUT_TLS),
   noEffect("ssl.quorum.*", "Other details of TLS in Java.", "the server uses OpenSSL"),
 ];
 
@@ -78,7 +78,7 @@ const METRICS_KEYS: readonly ConfigKey[] = [
     name: "metricsProvider.httpsPort",
     kind: "integer",
     default: null,
-    doc: "The port for Prometheus with TLS. With it, httpPort is open only if it is set.",
+    doc: "Prometheus HTTPS port. If set, httpPort opens only when set explicitly.",
   },
   ...storeRows("metricsProvider.ssl"),
   row("metricsProvider.ssl.ciphersuites", null, SUITES),
@@ -95,7 +95,7 @@ export const PORT_TLS_KEYS: readonly ConfigKey[] = [
   row("ensemble.ssl.crlFile", null, "A PEM file with revocation lists for clients."),
   row("ensemble.ssl.required", false, "Whether the client port refuses clients without TLS."),
   row("admin.forceHttps", false, "Whether the admin server speaks HTTPS only."),
-  row("admin.needClientAuth", false, "Whether its callers with HTTPS must have a certificate."),
+  row("admin.needClientAuth", false, "Requires a client certificate for admin HTTPS."),
   row("admin.portUnification", false, "Whether the admin server speaks both HTTP and HTTPS."),
   ...METRICS_KEYS.map((key) => fromLine({ ...key, isStrict: false })),
 ];

@@ -2,13 +2,13 @@
 import type { ConfigKey } from "./config-key.ts";
 
 const TOKEN_TEXTS = {
-  issuer: "The `iss` of accepted tokens. It switches the scheme `jwt` on.",
+  issuer: "The `iss` of accepted tokens. Enables the `jwt` scheme.",
   audience: "The name that tokens must have in `aud`. Give each ensemble its own.",
   keys: "The issuer's public keys, as the text of a JSON Web Key Set.",
-  keysFile: "A file with these keys instead. It may change while the server runs.",
-  keysUrl: "An HTTPS URL of these keys instead.",
-  caFile: "The authorities to trust for that URL (PEM), instead of the public ones.",
-  bearerTokenFile: "A file with the token that the server presents to that URL.",
+  keysFile: "A JWKS file, as an alternative to `keys`. It may change while the server runs.",
+  keysUrl: "A JWKS URL (HTTPS), as an alternative to `keys`.",
+  caFile: "CA bundle (PEM) for `keysUrl`, replacing the public CAs.",
+  bearerTokenFile: "A file with the bearer token for `keysUrl`.",
 };
 
 export const WORKLOAD_KEYS: readonly ConfigKey[] = [

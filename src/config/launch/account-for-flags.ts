@@ -1,4 +1,4 @@
-/** Tells what has become of the Java properties that were found besides a file. */
+/** Reports which Java system properties were applied, overridden or ignored. */
 import { ConfigError } from "../config-error.ts";
 import type { ConfigSource, UnappliedProperty } from "../config-source.ts";
 import { generalWarning, type ConfigWarning } from "../config-warning.ts";

@@ -5,7 +5,7 @@ import { showEntry } from "../shown-entries.ts";
 import { isOwnKey } from "../syntax/find-setting.ts";
 import { meaningOf } from "./property-meaning.ts";
 
-/** ZooKeeper makes these of lines that its parser reads. */
+/** ZooKeeper derives these properties from lines of its configuration file. */
 const MADE_BY_ZOOKEEPER = /^zookeeper\.(?:server\.|group\.|weight\.|authProvider\.x509$)/u;
 
 /** Returns a sentence for each setting that would change when this server takes its place. */

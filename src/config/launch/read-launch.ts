@@ -19,7 +19,7 @@ export type Variables = Readonly<Record<string, string | undefined>>;
 
 const READ: readonly string[] = [...JAVA_FIRST, ...OF_LAUNCHERS, JAVA_LAST];
 const OWN_FOLDER = /^\$\{?ZOOCFGDIR\}?\//u;
-const NEEDS_SHELL = "only a shell can tell its value, and this server runs none";
+const NEEDS_SHELL = "its value needs shell evaluation, which Ensemble does not perform";
 
 /**
  * @param file - the server's configuration file.
@@ -47,7 +47,7 @@ export function readLaunch(
     const { value, file: script = "" } = assigned.get(name) ?? {};
     return wordsOfVariable(name, value, `${script}: ${name}`);
   };
-  // The variables of a service win over scripts, which may have been left as they were.
+  // The service's environment overrides the scripts, which may be stale.
   const all = [...JAVA_FIRST.flatMap(inEnv), ...READ.flatMap(inScripts)];
   all.push(...[...OF_LAUNCHERS, JAVA_LAST].flatMap(inEnv));
   const words = withFlagFiles(all, readIfAble);
@@ -123,11 +123,11 @@ function followScripts(
   return shell;
 }
 
-/** Java takes the JAAS file in the home folder if no property names one. */
+/** Java takes the JAAS file in the home directory if no property names one. */
 function findHomeLogins({ HOME }: Variables, readFile: ReadTextFile): UnappliedProperty[] {
   if (HOME === undefined) return [];
   const file = join(HOME, ".java.login.config");
   if (!/\b(?:Quorum)?Server\s*\{/u.test(readFile(file) ?? "")) return [];
-  const why = "this server reads only a JAAS file that is named";
+  const why = "Ensemble reads only an explicitly configured JAAS file";
   return [{ key: "java.security.auth.login.config", value: file, line: 0, origin: file, why }];
 }

@@ -59,10 +59,7 @@ export function readMembership(settings: MembershipSettings): MembershipConfig {
     }
     if (voterCount === 2) {
       warnings.push(
-        generalWarning(
-          "two_voters",
-          `${linesFile}: with 2 voters no failure is tolerated; 3 are needed for that`,
-        ),
+        generalWarning("two_voters", `${linesFile}: 2 voters tolerate no failure; use at least 3`),
       );
     }
   }
@@ -104,7 +101,7 @@ function findServerLines(settings: MembershipSettings): ServerLines {
   }
   for (const { key, line } of lines) {
     if (/^(server|group|weight)\.|^version$/u.test(key)) continue;
-    const expected = "nothing but server.N, group.N and weight.N lines in a dynamic file";
+    const expected = "only server.N, group.N and weight.N lines in a dynamic file";
     throw new ConfigError({ file: dynamicFile, line, key, expected });
   }
   // The version is the end of the file's name, in hexadecimal: zoo.cfg.dynamic.100000000
@@ -127,7 +124,8 @@ function checkVoters({ file, voterCount, serverCount, standaloneEnabled }: Voter
   }
   const observerCount = serverCount - voterCount;
   if (voterCount <= 1 && observerCount > 0 && standaloneEnabled) {
-    const expected = "at least two participants beside observers, or standaloneEnabled=false";
+    const expected =
+      "at least two participants in addition to observers, or standaloneEnabled=false";
     throw new ConfigError({ file, key: "server.N", expected });
   }
 }
@@ -182,7 +180,7 @@ function checkRole(settings: MembershipSettings, own: ServerSpec | undefined): v
     throw error;
   }
   if (own === undefined || own.role === stated) return;
-  const remark = `is ${stated}, but the server line says ${own.role} and counts`;
+  const remark = `is ${stated}, but the server line overrides it with ${own.role}`;
   warnings.push({
     code: "no_effect",
     message: `${file}: peerType: ${remark}`,

@@ -12,7 +12,7 @@ import type { ConfigWarning } from "../config-warning.ts";
 /** How clients authenticate, and whether they must. */
 export interface AuthSettings extends SaslSettings {
   /**
-   * Schemes that clients may use, in `addauth` and in access lists, besides `world` and `auth`.
+   * Schemes that clients may use, in `addauth` and in ACLs, besides `world` and `auth`.
    * @default ip and digest
    */
   readonly schemes: ReadonlySet<string>;
@@ -21,7 +21,7 @@ export interface AuthSettings extends SaslSettings {
   /** The digest identity of the administrator, `user:<base64 of hash>`; null when there is none. */
   readonly superDigest: string | null;
   /**
-   * A second identity with the same rights, for a program that operates the ensemble:
+   * A second identity with the same permissions, for a program that operates the ensemble:
    * `user:<base64 of SHA-256>`; null when there is none.
    */
   readonly operatorDigest: string | null;
@@ -122,7 +122,7 @@ function readSchemes(values: ConfigValues, hasTls: boolean): Set<string> {
   for (const { key, value } of values.family("authProvider.*")) {
     const scheme = providers.get(value.toLowerCase());
     if (scheme === undefined) {
-      throw values.error(key, "a provider of ZooKeeper's own (Java classes cannot be loaded)");
+      throw values.error(key, "a built-in ZooKeeper provider (Java classes cannot be loaded)");
     }
     schemes.add(scheme);
   }

@@ -30,7 +30,7 @@ export function readAdminHttps(
     throw values.error("admin.needClientAuth", "admin.forceHttps to be true as well");
   }
   if (takesPlain && needsCertificate) {
-    const what = "callers with plain HTTP need no certificate until admin.forceHttps is true";
+    const what = "plain HTTP clients need no certificate until admin.forceHttps is true";
     warnings.push(values.warning("security", "admin.needClientAuth", what));
   }
   return {

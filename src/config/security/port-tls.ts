@@ -52,7 +52,7 @@ export interface QuorumTlsSettings extends TlsSettings {
   readonly checksDialled: boolean;
   /** Whether the certificate of a connecting server must name a member or guest. @default true */
   readonly checksAccepted: boolean;
-  /** Names whose owners may connect although they are no members. */
+  /** Names whose owners may connect although they are not members. */
   readonly guests: readonly string[];
 }
 

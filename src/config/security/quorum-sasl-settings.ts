@@ -55,7 +55,7 @@ const LEARNER_KEY = "quorum.auth.learnerRequireSasl";
 const SERVER_KEY = "quorum.auth.serverRequireSasl";
 const SERVICE_KEY = "quorum.auth.kerberos.servicePrincipal";
 
-/** The steps of the introduction. Each needs the ones before it. */
+/** The rollout steps, in order. Each requires the ones before it. */
 const STEPS: readonly string[] = [ENABLE_KEY, LEARNER_KEY, SERVER_KEY];
 
 /**
@@ -76,12 +76,12 @@ export function readQuorumSasl(
     if (key !== STEPS[index]) throw values.error(key, `${STEPS[index]!}=true as well`);
   }
   if (!replicated) {
-    for (const key of taken) warn(key, "has no effect on a server alone");
+    for (const key of taken) warn(key, "has no effect on a standalone server");
     return null;
   }
   if (taken.length === 0) return null;
   const isRequired = taken.includes(SERVER_KEY);
-  if (!isRequired) warn(SERVER_KEY, "is off: servers may connect without a login");
+  if (!isRequired) warn(SERVER_KEY, "is off: servers may connect without authentication");
   const mechanism = readMechanism(values, readFile, { accepts: true, ownHost });
   return { logsIn: taken.includes(LEARNER_KEY), isRequired, mechanism };
 }

@@ -26,7 +26,7 @@ export function readQuorumTls(
   const key = ["sslQuorum", "portUnification"].find((name) => values.boolean(name));
   if (key === undefined) return null;
   if (!replicated) {
-    warn(key, "has no effect on a server alone");
+    warn(key, "has no effect on a standalone server");
     return null;
   }
   const keyStore = values.text("ssl.quorum.keyStore.location");
@@ -65,9 +65,9 @@ export function parseQuorumTls(text: string, file: string): QuorumTlsSettings {
 function readSettings(values: ConfigValues): QuorumTlsSettings {
   refuseJavaChecks(values);
   const tls = readPortTls(values, "ssl.quorum");
-  // Without one, Node would trust the public authorities.
+  // Without one, Node would trust the public CAs.
   if (tls.trustStore === null) {
-    throw values.error("ssl.quorum.trustStore.location", "the store of trusted certificates");
+    throw values.error("ssl.quorum.trustStore.location", "a trust store");
   }
   const checksDialled = values.boolean("ssl.quorum.hostnameVerification");
   return {
@@ -87,7 +87,7 @@ function refuseJavaChecks(values: ConfigValues): void {
     throw values.error(key, "false; use ensemble.ssl.quorum.crlFile");
   }
   const key = "ssl.quorum.context.supplier.class";
-  if (values.text(key) !== null) throw values.error(key, "no Java class; name the stores instead");
+  if (values.text(key) !== null) throw values.error(key, "it to be unset; configure key stores");
 }
 
 /** Reads a list of hosts that may connect without being members. @throws ConfigError */

@@ -34,7 +34,7 @@ export function readIdentityLimits(values: ConfigValues): IdentityLimits {
     }
     const owner = owners.get(identity.value);
     if (owner !== undefined) {
-      throw errorAt(values, identity, `another identity than that of the rule '${owner}'`);
+      throw errorAt(values, identity, `an identity not already used by rule '${owner}'`);
     }
     owners.set(identity.value, name);
     const limits = limitsOf((limit) => readLimit(values, entries.get(limit)) ?? defaults[limit]);
@@ -61,7 +61,7 @@ function groupByRule(values: ConfigValues): Map<string, Map<string, Property>> {
     }
     if (!RULE_NAME.test(name)) {
       const form = "a letter and up to 62 letters, digits, - or _";
-      throw errorAt(values, entry, `a rule's name of ${form}, other than default and super`);
+      throw errorAt(values, entry, `a rule name of ${form}, other than default and super`);
     }
     rules.set(name, (rules.get(name) ?? new Map<string, Property>()).set(field, entry));
   }
@@ -82,7 +82,7 @@ function readIdentity(values: ConfigValues, entry: Property): Omit<LimitRule, "n
   }
   // Anybody can log in with any user name. Only the hash proves something.
   if (scheme === "digest" && !/^[^:]*:[A-Za-z\d+/]{20,}=*$/u.test(id)) {
-    throw errorAt(values, entry, "digest:<user>:<hash>, as in an access list");
+    throw errorAt(values, entry, "digest:<user>:<hash>, as in an ACL");
   }
   if (scheme === "ip" && !ADDRESS.test(id)) {
     throw values.error(entry.key, "an address like ip:10.1.2.3, ip:10.1.* or ip:0:0:0:0:0:0:0:1");

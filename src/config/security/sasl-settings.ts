@@ -66,9 +66,7 @@ export function readSaslSettings(
       throw values.error("sasl.serverconfig", `${FILE_KEY} to name the file with this section`);
     }
     if (isWanted) {
-      warnings.push(
-        values.warning("security", FILE_KEY, "is not set: no client can log in by SASL"),
-      );
+      warnings.push(values.warning("security", FILE_KEY, "is not set: clients cannot use SASL"));
     }
     return NO_SASL;
   }
@@ -100,7 +98,7 @@ export function readSaslSettings(
     warnings.push(
       generalWarning(
         "security",
-        `${file}: no user_<name>="password" in '${name}': no client can log in by SASL`,
+        `${file}: no user_<name>="password" in '${name}': clients cannot use SASL`,
       ),
     );
   }

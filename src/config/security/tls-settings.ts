@@ -48,7 +48,7 @@ function fitVersionsToSuites(values: ConfigValues, settings: TlsSettings): TlsSe
   if (ciphers === null || ciphers.includes("TLS_")) return settings;
   const key = "ssl.quorum.enabledProtocols";
   if (minVersion === "TLSv1.3" && values.text(key) !== null) {
-    throw values.error("ssl.quorum.ciphersuites", `a suite of TLS 1.3, or TLSv1.2 in ${key}`);
+    throw values.error("ssl.quorum.ciphersuites", `a TLS 1.3 cipher suite, or TLSv1.2 in ${key}`);
   }
   return { ...settings, minVersion: "TLSv1.2", maxVersion: "TLSv1.2" };
 }
@@ -61,13 +61,13 @@ export function readStores(
 ): Pick<TlsSettings, "keyStore" | "trustStore" | "clientAuth"> {
   const keyStore = readStore(values, `${prefix}.keyStore`);
   if (keyStore === null) {
-    const expected = "the store of the server's key and certificate";
+    const expected = "a key store with the server's key and certificate";
     throw values.error(`${prefix}.keyStore.location`, expected);
   }
   const trustStore = readStore(values, `${prefix}.trustStore`);
   if (trustStore === null && clientAuth !== "none") {
     const why = prefix === "ssl" ? `, as ssl.clientAuth is ${clientAuth}` : "";
-    throw values.error(`${prefix}.trustStore.location`, `the store of trusted certificates${why}`);
+    throw values.error(`${prefix}.trustStore.location`, `a trust store${why}`);
   }
   return { keyStore, trustStore, clientAuth };
 }
@@ -138,7 +138,7 @@ export function readCiphers(values: Values, prefix: Prefix): string | null {
   const names = text.split(",").map((part) => {
     const name = opensslCipher(part.trim());
     if (!known.has(name.toLowerCase())) {
-      throw values.error(`${prefix}.ciphersuites`, `suites that OpenSSL has, not '${part.trim()}'`);
+      throw values.error(`${prefix}.ciphersuites`, `suites known to OpenSSL, not '${part.trim()}'`);
     }
     return name;
   });

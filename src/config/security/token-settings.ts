@@ -7,7 +7,7 @@ import type { FileSetting } from "./port-tls.ts";
 export interface KeysUrl {
   readonly kind: "url";
   readonly url: string;
-  /** Null for the public authorities. */
+  /** Null for the public CAs. */
   readonly caFile: FileSetting | null;
   readonly bearerTokenFile: FileSetting | null;
 }
@@ -45,10 +45,10 @@ export function readTokenSettings(values: ConfigValues): TokenSettings | null {
 
 function readSource(values: ConfigValues): KeySource {
   const [key = KEYS_FILE, second] = SOURCES.filter((name) => values.has(name));
-  if (second !== undefined) throw discreetError(values, second, `not to be set beside ${key}`);
+  if (second !== undefined) throw discreetError(values, second, `either this key or ${key}`);
   if (key === KEYS_URL) return readUrl(values);
   if (URL_FILES.some((name) => values.has(name))) {
-    throw values.error(KEYS_URL, `a URL, as ${URL_FILES.join(" and ")} serve nothing else`);
+    throw values.error(KEYS_URL, `a URL, as ${URL_FILES.join(" and ")} require one`);
   }
   if (key === KEYS) {
     const text = values.text(KEYS) ?? "";
@@ -63,7 +63,7 @@ function readSource(values: ConfigValues): KeySource {
 function readUrl(values: ConfigValues): KeysUrl {
   const url = URL.parse(values.text(KEYS_URL) ?? "");
   if (url?.protocol !== "https:" || url.username + url.password !== "") {
-    throw discreetError(values, KEYS_URL, "a URL with https://, and without user or password");
+    throw discreetError(values, KEYS_URL, "an https:// URL without credentials");
   }
   return {
     kind: "url",

@@ -169,13 +169,13 @@ export class ConfigValues {
     if (property !== undefined) {
       // After a reload, the message goes to the caller and into the audit log.
       const found = property.value === "" ? "" : showEntry(property)[1];
-      const hint = /\s[#!]/u.test(property.value) ? " (a comment takes a line of its own)" : "";
+      const hint = /\s[#!]/u.test(property.value) ? " (inline comments are not supported)" : "";
       return new ConfigError({ ...this.placeOf(property), expected: expected + hint, found });
     }
     if (misspelt === undefined) return new ConfigError({ file: this.#file, key: name, expected });
     return new ConfigError({
       ...this.placeOf(misspelt),
-      expected: `the key to be written ${name}`,
+      expected: `the key to be spelled ${name}`,
     });
   }
 }

@@ -37,7 +37,7 @@ export function findProperty(name: string): Setting {
   const isRead = from === "either" || from === (isPrefixed ? "property" : "jvm");
   if (isRead && findExactKey(plain) !== null) return { key: meant, remark: null };
   const right = meant.name.endsWith(".*") ? plain : meant.name;
-  return { key: null, reason: `ZooKeeper does not look for it here: ${waysToSet(meant, right)}` };
+  return { key: null, reason: `ZooKeeper does not read this property: ${waysToSet(meant, right)}` };
 }
 
 /** Whether a key is Ensemble's own, so that ZooKeeper's rules do not apply to it. */
@@ -47,14 +47,14 @@ export function isOwnKey({ name }: ConfigKey): boolean {
 
 function settingOfLine(key: ConfigKey, name: string): Setting {
   if (key.from !== "jvm") return { key, remark: null };
-  const way = `ZooKeeper takes it from its command line only: -D${name}=…`;
+  const way = `ZooKeeper reads it only as a JVM flag: -D${name}=…`;
   if (!TAKEN_AS_LINES.includes(name)) return { key: null, reason: way };
   return { key, remark: way };
 }
 
 function waysToSet({ from = "property" }: ConfigKey, name: string): string {
   if (from === "jvm") return `use -D${name}=… on the command line or in SERVER_JVMFLAGS`;
-  return `write a line ${name}=…`;
+  return `add the line ${name}=…`;
 }
 
 function withoutPrefix(name: string): string {

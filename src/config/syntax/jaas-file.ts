@@ -158,7 +158,7 @@ function* tokenize(text: string, file: string): Generator<Token, Token> {
       }
       yield { kind: "text", text: word, line };
     } else if (sign === '"' || (sign === "/" && text[match.index + 1] === "*")) {
-      const expected = sign === '"' ? "a closing quote on the same line" : "an end of the comment";
+      const expected = sign === '"' ? "a closing quote on the same line" : "a closing '*/'";
       throw new ConfigError({ file, line, expected });
     } else if (space === undefined && comment === undefined) {
       yield { kind: "sign", text: whole, line };

@@ -65,7 +65,7 @@ function readFlag(key: ConfigKey, text: string): ReadValue {
   const isWord = key.word === undefined ? text.toLowerCase() === "true" : text === key.word;
   const isOn = isWord === ["true", "yes"].includes(word);
   const looksSo = (isOn ? ON_WORDS : OFF_WORDS).includes(text.toLowerCase());
-  const remark = `is ${isOn ? "on" : "off"}, as in ZooKeeper, which looks for '${word}' only`;
+  const remark = `is ${isOn ? "on" : "off"}, as in ZooKeeper, which recognises only '${word}'`;
   return { text: wordFor(key, isOn), remark: looksSo ? null : remark };
 }
 
@@ -77,11 +77,11 @@ function wordFor(key: ConfigKey, isOn: boolean): string {
 
 function readNumber(key: ConfigKey, text: string): ReadValue {
   const value = parseJavaNumber(key, text);
-  const preset = `the default counts, as in ZooKeeper (${key.default ?? "none"})`;
+  const preset = `using the default, as in ZooKeeper (${key.default ?? "none"})`;
   if (value === null && isStrict(key)) return { text, remark: null };
-  if (value === null) return { text: null, remark: `is no number that ZooKeeper reads: ${preset}` };
+  if (value === null) return { text: null, remark: `is not a valid number: ${preset}` };
   if (value < (key.min ?? -Infinity) && key.below !== undefined) {
-    return { text: String(key.below), remark: `is ${key.below}, as in ZooKeeper` };
+    return { text: String(key.below), remark: `is treated as ${key.below}, as in ZooKeeper` };
   }
   const min = Math.max(key.min ?? -Infinity, key.least ?? -Infinity);
   const max = Math.min(key.max ?? Infinity, key.most ?? Infinity);

@@ -95,7 +95,7 @@ function addEntry(
   }
   const name = key.name.endsWith(".*") ? property.key : key.name;
   if (setting.remark !== null && values.has(name) && values.place(name).line === 0) {
-    warn("no_effect", "has no effect: ZooKeeper's command line sets it");
+    warn("no_effect", "has no effect: a JVM flag overrides it");
     return;
   }
   const isOwn = isOwnFile || isOwnKey(key);
@@ -110,7 +110,7 @@ function addEntry(
     warn("not_needed", `has no effect: ${key.reason ?? ""}`);
   } else if (remark !== null) warn("odd_value", `'${property.value}' ${remark}`);
   else if (setting.remark !== null) {
-    const effect = sorting.isZooKeeper === true ? "has no effect:" : "counts here, but";
+    const effect = sorting.isZooKeeper === true ? "has no effect:" : "applies in Ensemble, but";
     warn("zookeeper_differs", `${effect} ${setting.remark}`);
   }
   if (replaced !== null && replaced.line > 0) {
@@ -134,7 +134,7 @@ function addUnknown(property: Property, { values, warnings }: Sorting): void {
   const [, kind = "", id = ""] =
     /^(server|group|weight)[.\-_]?([0-9]+)$/iu.exec(property.key) ?? [];
   if (kind !== "") {
-    const expected = `the key to be written ${kind.toLowerCase()}.${id}`;
+    const expected = `the key to be spelled ${kind.toLowerCase()}.${id}`;
     throw new ConfigError({ ...values.placeOf(property), expected });
   }
   const suggestion = suggestConfigKey(property.key);

@@ -1,5 +1,5 @@
 /**
- * Keeps other processes out of a folder where the kernel cannot lock files. Each process first
+ * Keeps other processes out of a directory where the kernel cannot lock files. Each process first
  * creates a claim file of its own, and then looks for the claims of others. If two processes do so
  * at the same moment, at least one of them sees the other.
  *

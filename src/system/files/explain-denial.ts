@@ -1,4 +1,4 @@
-/** Says whose file is in the way when the system refuses access, and what to do about it. */
+/** Explains a permission error: who owns the file, and how to fix it. */
 import { accessSync, constants, existsSync, statSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { errnoOf } from "../../base/index.ts";
@@ -20,7 +20,7 @@ export function explainDenial(error: unknown): string[] {
   return [`${facts}. Run as user ${uid}, or ${chown}`];
 }
 
-/** Returns the nearest file that exists, or its folder, whichever denies more than it should. */
+/** Returns the nearest existing path or its parent, whichever denies access. */
 function findObstacle(path: string): string | null {
   let found = path;
   while (!existsSync(found)) found = dirname(found);

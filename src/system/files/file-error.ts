@@ -1,18 +1,18 @@
-/** The error of an operation on a file or folder, with the system's reason in plain words. */
+/** The error of an operation on a file or directory, with the system's reason in plain words. */
 import { errnoOf, messageOf } from "../../base/index.ts";
 
 const REASONS: Readonly<Record<string, string>> = {
   EACCES: "permission denied",
   EEXIST: "a file with that name exists",
-  EISDIR: "it is a folder",
+  EISDIR: "it is a directory",
   ENOENT: "no such file",
   ENOSPC: "no space left on the device",
-  ENOTDIR: "a file exists where a folder is needed",
+  ENOTDIR: "a path component is not a directory",
   EPERM: "operation not permitted",
   EROFS: "the file system is read-only",
 };
 
-/** Thrown when a file or folder cannot be used. */
+/** Thrown when a file or directory cannot be used. */
 export class FileError extends Error {
   override readonly name = "FileError";
   readonly code = "FILE_ACCESS";

@@ -1,4 +1,4 @@
-/** Hands files over to the user who runs the server. */
+/** Changes file ownership to the user who runs the server. */
 import { lchown, stat } from "node:fs/promises";
 import path from "node:path";
 import { errnoOf } from "../../base/index.ts";
@@ -18,7 +18,7 @@ export async function giveOwnerOf(model: string, file: string): Promise<void> {
     if (errnoOf(error) === "EPERM" && (await stat(file)).uid === uid) return;
     throw FileError.from(
       error,
-      `give user ${uid}, who owns '${model}', the files in`,
+      `set uid ${uid} (the owner of '${model}') on the files in`,
       path.dirname(file),
     );
   }

@@ -1,4 +1,4 @@
-/** Public API of `system/files/`: small files, locks on folders, and sealed bytes. */
+/** Public API of `system/files/`: small files, locks on directories, and sealed bytes. */
 export { ByteSource } from "./byte-source.ts";
 export { cannotSyncFolder } from "./cannot-sync-folder.ts";
 export { FileError } from "./file-error.ts";

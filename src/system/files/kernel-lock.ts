@@ -23,7 +23,7 @@ const PATIENCE_MS = 100;
 /**
  * Locks `file`, which is created if necessary and never removed.
  * @returns "taken" when another holder has the lock; "unsupported" when files cannot be locked, as
- * on some shared folders.
+ * on some shared directories.
  */
 export function takeKernelLock(file: string): KernelLock | "taken" | "unsupported" {
   const lock = tryLock(file);

@@ -1,9 +1,9 @@
 /**
- * Keeps a second process out of a folder. It uses three kinds of files, where `NAME` is the name of
- * the lock:
+ * Keeps a second process out of a directory. It uses three kinds of files, where `NAME` is the name
+ * of the lock:
  *
  * - `NAME.guard` is locked by the kernel while the holder runs, and stays when the holder ends.
- * - `NAME.claim …` files replace the guard in folders whose files cannot be locked.
+ * - `NAME.claim …` files replace the guard in directories whose files cannot be locked.
  * - `NAME` names the holder, for people and for the first build of 0.1.0, which knows no other.
  *
  * A holder that was killed leaves nothing behind that keeps the next process out.
@@ -26,24 +26,24 @@ import { takeClaim } from "./claim-file.ts";
 import { takeKernelLock } from "./kernel-lock.ts";
 import { isRunning, markOf, pidOf } from "./process-mark.ts";
 
-/** A lock on a folder that this process holds. */
+/** A lock on a directory that this process holds. */
 export interface FolderLock {
   /** Whether the previous holder ended without releasing the lock. */
   readonly wasStale: boolean;
   release(): void;
 }
 
-/** Thrown when another process holds the folder. */
+/** Thrown when another process holds the directory. */
 export class FolderInUseError extends Error {
   override readonly name = "FolderInUseError";
   /** Process id of the holder in its own container; null when the holder has only just begun. */
   readonly pid: number | null;
 
-  /** Whether only the holder's file tells of it. It may have come with a copy of the folder. */
+  /** Whether the only evidence is the lock file, which may have been copied with the directory. */
   readonly isByFile: boolean;
 
   constructor(folder: string, pid: number | null, isByFile = false) {
-    super(`Another process uses '${folder}'`);
+    super(`Another process is using '${folder}'`);
     this.pid = pid;
     this.isByFile = isByFile;
   }
@@ -51,7 +51,7 @@ export class FolderInUseError extends Error {
 
 /**
  * Locks `folder` with files whose names begin with `name`.
- * @throws FolderInUseError, or the system's error when the folder cannot be written to.
+ * @throws FolderInUseError, or the system's error when the directory cannot be written to.
  */
 export function lockFolder(folder: string, name: string): FolderLock {
   const file = path.join(folder, name);
@@ -92,7 +92,8 @@ export function lockFolder(folder: string, name: string): FolderLock {
 
 /**
  * Returns the process that holds `folder`; null if there is none in this container. The holder's
- * file may have come with a copy of the folder, so on Linux the process must have the guard open.
+ * file may have come with a copy of the directory, so on Linux the process must have the guard
+ * open.
  */
 export function holderOf(folder: string, name: string): number | null {
   const file = path.join(folder, name);
@@ -107,7 +108,7 @@ export function holderOf(folder: string, name: string): number | null {
     });
     return hasGuard ? pid : null;
   } catch (error) {
-    // The files of another user's process are hidden, and so is the process to signals.
+    // Another user's process hides its descriptors, and cannot be signalled either.
     return errnoOf(error) === "EACCES" ? pid : null;
   }
 }

@@ -1,6 +1,6 @@
 /**
- * The modes of copies of an ensemble's data: exports, restored folders, archives, temporary files.
- * A copy has values and hashes of passwords without the access lists that guarded them, so only its
+ * The modes of copies of an ensemble's data: exports, restored directories, archives, temporary
+ * files. A copy has values and hashes of passwords without the ACLs that guarded them, so only its
  * owner may read it. Give the mode when the file is created, and never change what existed before.
  * Keys and reports get the same modes.
  */

@@ -42,7 +42,7 @@ export class RotatingFile {
   write(line: string): void {
     if (this.#isClosed) return;
     if (this.#backlogBytes >= BACKLOG_BYTES_MAX) {
-      if (this.#lost === 0) this.#report("falls behind: records are being lost");
+      if (this.#lost === 0) this.#report("is falling behind: records are being lost");
       this.#lost += 1;
       return;
     }

@@ -36,8 +36,8 @@ export async function* openFrames(
     const isCut = isLast && openBytes(key, nonceOf(number, false), frame).isProven;
     throw new SealError(
       isCut
-        ? `it is cut off after frame ${number}`
-        : `frame ${number} was changed, moved or cut off, or it is of another object`,
+        ? `it is truncated after frame ${number}`
+        : `frame ${number} was modified, reordered or truncated, or is from another object`,
     );
   }
 }

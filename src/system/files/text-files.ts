@@ -32,8 +32,7 @@ export function readTextIfExists(file: string): string | null {
 }
 
 /**
- * Makes a file that a user wrote durable, with its name, as far as its file system and its
- * permissions allow that.
+ * Fsyncs a user-written file and its directory entry, where file system and permissions allow.
  *
  * @throws FileError
  */
@@ -43,7 +42,7 @@ export function syncUserFile(file: string): void {
     for (const each of [file, dirname(realpathSync(file)), dirname(file)]) syncPath(each);
   } catch (error) {
     if (["EACCES", "EPERM", "EROFS"].includes(errnoOf(error) ?? "")) return;
-    throw FileError.from(error, "sync", file);
+    throw FileError.from(error, "fsync", file);
   }
 }
 
@@ -96,13 +95,13 @@ function setAccess(descriptor: number, { mode, uid, gid }: FileAccess): void {
 }
 
 /**
- * Durably creates a folder with `mode`, and those above it with the default mode.
+ * Durably creates a directory with `mode`, and those above it with the default mode.
  *
- * @returns the topmost folder that did not exist before; null when all did.
+ * @returns the topmost directory that did not exist before; null when all did.
  * @throws FileError
  */
 export function createFolder(folder: string, mode = 0o777): string | null {
-  // Node's recursive mkdir never returns below a folder that accepts no new ones, such as /proc.
+  // Node's recursive mkdir never returns below a directory that accepts no new ones, such as /proc.
   const parent = dirname(folder);
   if (existsSync(folder)) return null;
   const topmost = parent === folder ? null : createFolder(parent);
@@ -119,7 +118,7 @@ export function createFolder(folder: string, mode = 0o777): string | null {
     // A parent that may be written but not read cannot be synced.
     if (errnoOf(error) === "EACCES") return topmost ?? folder;
     rmdirSync(folder);
-    throw FileError.from(error, "sync", parent);
+    throw FileError.from(error, "fsync", parent);
   }
   return topmost ?? folder;
 }

@@ -1,7 +1,6 @@
 /**
- * The one reader of files that users write or bring. It takes byte-order marks and UTF-16, and
- * stops at a limit, also on a device or a pipe without an end. A lint rule keeps other code from
- * opening such files.
+ * The only reader of user-supplied files. It handles byte-order marks and UTF-16, and stops at a
+ * size limit, even on an endless device or pipe. A lint rule enforces its use.
  */
 import { closeSync, openSync, readSync } from "node:fs";
 import {

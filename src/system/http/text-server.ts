@@ -68,13 +68,13 @@ export class TextServer {
   async #answer({ method, url = "/" }: IncomingMessage): Promise<TextPage> {
     const [path = "/"] = url.split("?");
     const page = Object.hasOwn(this.#pages, path) ? this.#pages[path] : undefined;
-    if (page === undefined) return { status: 404, text: "There is no such page\n" };
+    if (page === undefined) return { status: 404, text: "Not found\n" };
     if (method !== "GET" && method !== "HEAD") return { status: 405, text: "Only GET and HEAD\n" };
     try {
       return await page();
     } catch (error) {
-      this.#logger.error("A page could not be made", { path, error });
-      return { status: 500, text: `The page could not be made: ${messageOf(error)}\n` };
+      this.#logger.error("Failed to serve an HTTP request", { path, error });
+      return { status: 500, text: `Internal server error: ${messageOf(error)}\n` };
     }
   }
 }

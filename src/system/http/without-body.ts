@@ -1,4 +1,4 @@
-/** The limit of HTTP servers that read no long bodies. Node would take any length, and drop it. */
+/** Limits request bodies on servers that need no large ones. Node would drain any length. */
 import type { IncomingMessage, RequestListener } from "node:http";
 import { formatLimit } from "../../base/index.ts";
 
@@ -13,7 +13,7 @@ const DROPPED_BYTES_MAX = 16 * 1024 * 1024;
  */
 export function withoutBody(
   listener: RequestListener,
-  reason = "this port reads none",
+  reason = "this port ignores request bodies",
 ): RequestListener {
   return (request, response) => {
     let bytes = 0;

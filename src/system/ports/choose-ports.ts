@@ -61,7 +61,7 @@ export class WantedPortsTaken extends PortError {
 
   constructor(host: string, troubles: readonly PortTrouble[], kind: WantedKind) {
     const problems = troubles.map(({ port, reason, isPassing }) => {
-      const first = isPassing ? "wait until it has ended" : "stop that program";
+      const first = isPassing ? "wait for it to close" : "stop that program";
       return (
         `Port ${port} on ${host} is ${reason}: ${first}, ` +
         `or choose other ports with --${kind}-port-base`
@@ -97,8 +97,8 @@ export async function choosePorts(choice: PortChoice, claims: PortClaims): Promi
 }
 
 /**
- * Chooses the admin and metrics ports of a member that does not run again, because it may have
- * failed to get the old ones. Users need not know these ports.
+ * Reassigns the admin and metrics ports of a stopped member, which may have failed to bind them.
+ * Users need not know these ports.
  */
 export async function renewPorts(
   ports: MemberPorts,

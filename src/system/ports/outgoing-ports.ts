@@ -1,7 +1,6 @@
 /**
- * The ports that the system gives to outgoing connections. A server must not use one of them: when
- * the server stops for a moment, a connection of another program may get its port. The system then
- * holds the port until a minute after the connection has ended.
+ * The ephemeral port range. A server must not listen in it: during a restart, another program's
+ * outgoing connection may take the port, and TIME_WAIT then holds it for another minute.
  */
 import { randomInt } from "node:crypto";
 import { readTextIfExists } from "../files/index.ts";
@@ -17,7 +16,7 @@ const LINUX_FILE = "/proc/sys/net/ipv4/ip_local_port_range";
 const DYNAMIC_PORTS: PortRange = { from: 49_152, to: 65_536 };
 const NONE: PortRange = { from: 0, to: 0 };
 
-/** The lowest port to choose where any port will do, because lower ones have names. */
+/** The lowest port to pick at random. Lower ones belong to well-known services. */
 const UNNAMED_FROM = 10_000;
 /** The range is ignored if it leaves fewer ports than this below it. */
 const ROOM_MIN = 2_000;

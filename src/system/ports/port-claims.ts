@@ -1,9 +1,8 @@
 /**
- * Ports that this process has claimed for its members, whether or not they listen there now. Other
- * `ensemble up` processes see a claim as a Unix socket without a file, with the port in its name.
- * The socket answers with the holder of the claim, and disappears with the holder's process. Only
- * Linux has such sockets; elsewhere a claim holds within this process alone. Other programs do not
- * know about claims, so a port is also tried before it is claimed.
+ * Ports that this process has reserved for its members, listening or not. Other `ensemble up`
+ * processes see a claim as an abstract Unix socket named after the port. It replies with the
+ * holder, and disappears when the holder exits. Outside Linux, a claim holds only within this
+ * process. Other programs know nothing of claims, so a port is also test-bound first.
  */
 import { connect, createServer, type ListenOptions, type Server } from "node:net";
 import { CodedError } from "../../base/index.ts";

@@ -1,4 +1,4 @@
-/** Catches the signals that `ensemble lock` and its kin pass on to the command that they run. */
+/** Catches the signals that `ensemble lock` and similar commands forward to their child. */
 import { closeSync, openSync } from "node:fs";
 import { isOnTerminal } from "./server-process.ts";
 
@@ -20,7 +20,7 @@ export function onRelayedSignal(handler: (signal: NodeJS.Signals) => void): void
   });
 }
 
-/** Node undoes what `nohup` does to SIGHUP. Its other trace is a terminal that is not used. */
+/** Node resets the SIGHUP disposition, so detect `nohup` by an unused controlling terminal. */
 function isUnderNohup(): boolean {
   if (isOnTerminal) return false;
   try {

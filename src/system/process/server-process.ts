@@ -24,7 +24,7 @@ export function behaveAsServer(describeServer: () => string): void {
     if (isDiagnosing) return;
     isDiagnosing = true;
     void diagnose(describeServer)
-      .catch((error: unknown) => `No diagnosis: ${String(error)}`)
+      .catch((error: unknown) => `Failed to collect diagnostics: ${String(error)}`)
       .then((text) => {
         process.stderr.write(`${text}\n`);
         isDiagnosing = false;
@@ -47,8 +47,8 @@ export function onStopSignal(handler: () => void): void {
 }
 
 /**
- * Hides experimental warnings. Node 22 prints one for its SQLite, which locks the data folder, and
- * users can do nothing about it.
+ * Hides experimental warnings. Node 22 prints one for its SQLite, which locks the data directory,
+ * and users can do nothing about it.
  */
 export function hideExperimentalWarnings(): void {
   const printers = process.listeners("warning");

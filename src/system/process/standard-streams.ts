@@ -19,17 +19,17 @@ export class StandardStreams {
     });
   }
 
-  /** The error that has cost a part of the output, such as a full disk. */
+  /** The error that truncated the output, such as a full disk. */
   get failure(): Error | undefined {
     return errnoOf(this.#error) === "EPIPE" ? undefined : this.#error;
   }
 
-  /** Calls the handler once, when standard output takes no more. */
+  /** Calls the handler once, when standard output is no longer writable. */
   onClosed(handler: () => void): void {
     this.#handlers.push(handler);
   }
 
-  /** Whether a command has failed only because standard output takes no more. */
+  /** Whether a command failed only because standard output is no longer writable. */
   explains(error: unknown): boolean {
     if (this.#error === undefined || !(error instanceof Error)) return false;
     return [error, error.cause].some((each) => errnoOf(each) === errnoOf(this.#error));

@@ -1,4 +1,4 @@
-/** Adapts V8 to a server, whose requests wait for a disk and then die. */
+/** Tunes V8 for a server, whose request objects live for one disk write. */
 import { getHeapStatistics, setFlagsFromString } from "node:v8";
 
 const MiB = 1024 * 1024;
@@ -27,7 +27,7 @@ export function chooseGrowthPercent(usedBytes: number, limitBytes: number): numb
   return usedBytes < 48 * MiB && limitBytes >= 512 * MiB ? Growth.roomy : Growth.byEngine;
 }
 
-/** A heap that was large once stays tight. */
+/** Once the heap has been large, it keeps the low growth factor. */
 function controlHeapGrowth(): void {
   let percent: number = Growth.byEngine;
   const timer = setInterval(() => {

@@ -12,7 +12,7 @@ import { LOOK_EVERY_MS, ProcessGroup } from "./process-group.ts";
 const RENEW_PART = 1 / 100;
 
 export interface GuardOptions {
-  /** The words that start the watchdog's process. */
+  /** The watchdog's command line. */
   readonly watchdog: readonly [string, ...string[]];
   readonly command: readonly string[];
   readonly env: Variables;

@@ -3,10 +3,10 @@ import { readFileSync, readdirSync } from "node:fs";
 import { constants } from "node:os";
 import { errnoOf } from "../../base/index.ts";
 
-/** Milliseconds between two looks at a group that is being stopped. */
+/** The poll interval for a group that is being stopped. */
 export const LOOK_EVERY_MS = 20;
 
-/** These are requests to one program. They would end the other processes of a script. */
+/** Sent only to the group leader: they would terminate a script's other processes. */
 const FOR_THE_LEADER: ReadonlySet<unknown> = new Set(["SIGUSR1", "SIGUSR2"]);
 
 export class ProcessGroup {

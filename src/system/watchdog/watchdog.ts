@@ -67,7 +67,7 @@ export class Watchdog {
     this.#look();
   }
 
-  /** Sends the signal that is due, and plans the next look. */
+  /** Sends the signal that is due, and schedules the next poll. */
   #look(): void {
     clearTimeout(this.#timer);
     if (this.#running === null) return;

@@ -77,8 +77,8 @@ test("a restore into throwaway volumes, and a volume one level off, are refused"
   const services = { zk: { ...zk, volumes: ["named:/bitnami"] }, bare: { image: ROOT } };
   project.write({ services, volumes: { named: {} } });
   for (const [line, words] of [
-    ["zk", "but in '/bitnami/data'"],
-    ["bare restore /backups --into zoo.cfg", "ends with this container"],
+    ["zk", "exists in '/bitnami/data'"],
+    ["bare restore /backups --into zoo.cfg", "not on a persistent volume"],
   ] as const) {
     const { stdout, stderr } = await project.try(`run --rm -T ${line}`);
     expect(stdout + stderr).toContain(words);

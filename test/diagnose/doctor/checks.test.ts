@@ -131,7 +131,7 @@ const broken: Record<string, readonly (readonly [Facts, RegExp])[]> = {
     [lines({ "snapshot.trust.empty": "true" }), /^warning zk2: snapshot.trust.empty/u],
     [lines({ maxClientCnxn: "9" }), /zoo.cfg:4: maxClientCnxn: .* did you mean 'maxClientCnxns'/u],
     [lines({ skipACL: "true" }), /^warning zk2: .* 'true' is off/u],
-    [lines({ "jute.maxbuffer": "4000000" }), /has no effect: .* command line only/u],
+    [lines({ "jute.maxbuffer": "4000000" }), /has no effect: .* only as a JVM flag/u],
   ],
   names: [
     [seen(3, { addresses: [] }), /^error zk2: Cannot resolve 'zk3' of server.3/u],

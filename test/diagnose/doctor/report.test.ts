@@ -29,7 +29,7 @@ test("errors come before warnings, and equal findings and causes appear once", (
   );
   expect(textOf(facts).join("\n")).toMatchInlineSnapshot(`
     "✗ error  unsafe-settings  zk3
-        forceSync=no: a power cut loses writes that were acknowledged.
+        forceSync=no: a power failure loses acknowledged writes.
         Fix: Remove forceSync, and restart the server. → ensemble docs tools/doctor#unsafe-settings
     ! warning  monitoring  zk1, zk2, zk3
         Four-letter words needed for monitoring are disabled: mntr.

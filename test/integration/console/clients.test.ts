@@ -255,7 +255,7 @@ describeInBrowser("clients and settings", () => {
       key("syncLimit"),
       /awaits a restart.*4 ticks, after a restart 7 ticks\s+Server 1/su,
     );
-    await expectText(page.getByRole("row").nth(1), /^forceSync.*Server 2: A power cut loses/su);
+    await expectText(page.getByRole("row").nth(1), /^forceSync.*Server 2: A power failure loses/su);
     await expectText(key("forceSync"), `Server 2 · zoo.cfg:${lines.indexOf("forceSync=no") + 1}`);
     await expectText(key("maxClientCnxns"), /servers differ.*300.*200.*Servers 2, 3.*a reload/su);
     await expectText(key("ssl.keyStore.password"), "set, but secret");

@@ -65,15 +65,15 @@ test.each([
   ["watchs=1", /watchs: expected a key that ends in requestsPerSecond/u],
   ["a.watches=1", /:1: .*expected ensemble.limits.a.identity to be set too/u],
   ["a.identity=sasl:a a.watches=1k", /:2: .*expected a whole number.*found '1k'/u],
-  ["super.identity=sasl:a", /expected a rule's name/u],
-  ["a.b.identity=sasl:a", /expected a rule's name/u],
+  ["super.identity=sasl:a", /expected a rule name/u],
+  ["a.b.identity=sasl:a", /expected a rule name/u],
   ["a.identity=alice", /expected the scheme and id/u],
   ["a.identity=world:anyone", /expected the scheme and id/u],
-  ["a.identity=digest:bob:*", /as in an access list$/u],
-  ["a.identity=digest:bob:password", /as in an access list$/u],
+  ["a.identity=digest:bob:*", /as in an ACL$/u],
+  ["a.identity=digest:bob:password", /as in an ACL$/u],
   ["a.identity=ip:10.0.0.0/8", /expected an address like/u],
   ["a.identity=ip:::1", /expected an address like/u],
-  ["a.identity=sasl:a b.identity=sasl:a", /:2: .*than that of the rule 'a'/u],
+  ["a.identity=sasl:a b.identity=sasl:a", /:2: .*already used by rule 'a'/u],
 ])("The lines %s are refused", (lines, message) => {
   expect(() => parse(...lines.split(" "))).toThrow(message);
 });

@@ -52,7 +52,7 @@ test("bounds the backlog and closes while the file stays unwritable", async () =
   for (let count = 0; count < 40; count++) write("x".repeat(1_000_000));
   await audit.close();
   expect(errors.slice(1)).toEqual([
-    "Audit log falls behind: records are being lost",
+    "Audit log is falling behind: records are being lost",
     "Audit log closed with unwritten records",
   ]);
 });

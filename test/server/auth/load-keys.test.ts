@@ -87,10 +87,10 @@ test.each([
   ["ensemble.jwt.keysFile=/k", /issuer: expected the issuer/u],
   ["ensemble.jwt.issuer=i\nensemble.jwt.audience=", /audience: expected the name/u],
   [TOKEN_LINES, /keysFile: expected a file with the issuer's keys, or else/u],
-  [`${TOKEN_LINES}ensemble.jwt.keysUrl=http://127.0.0.1`, /expected a URL with https/u],
-  [`${TOKEN_LINES}ensemble.jwt.keysUrl=https://a:b@127.0.0.1`, /without user or password$/u],
+  [`${TOKEN_LINES}ensemble.jwt.keysUrl=http://127.0.0.1`, /expected an https:\/\/ URL/u],
+  [`${TOKEN_LINES}ensemble.jwt.keysUrl=https://a:b@127.0.0.1`, /without credentials$/u],
   [`${TOKEN_LINES}ensemble.jwt.keys=secret`, /Ed25519 key$/u],
-  [`${TOKEN_LINES}ensemble.jwt.keys=a\nensemble.jwt.keysFile=b`, /not to be set beside/u],
+  [`${TOKEN_LINES}ensemble.jwt.keys=a\nensemble.jwt.keysFile=b`, /either this key or/u],
   [`${TOKEN_LINES}ensemble.jwt.keysFile=a\nensemble.jwt.caFile=b`, /keysUrl: expected a URL/u],
   ["enforce.auth.enabled=true\nenforce.auth.schemes=jwt", /see ensemble.jwt.issuer/u],
 ])("wrong settings are refused: %j", (lines, message) => {
