@@ -30,7 +30,7 @@ export function explain(error: unknown): ConsoleError | null {
   if (error instanceof ConsoleError) return error;
   if (error instanceof ActionError) return new ConsoleError(error.code, error.message);
   if (error instanceof ZkError) {
-    const doubt = error.outcomeUnknown ? ". It may have been carried out: look first" : "";
+    const doubt = error.outcomeUnknown ? ". It may have been applied: check before retrying" : "";
     return new ConsoleError(codes[error.code] ?? "failed", error.message + doubt);
   }
   const isExpected =

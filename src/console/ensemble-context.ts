@@ -1,5 +1,5 @@
 /**
- * One ensemble as the console sees it. It holds a session only while somebody looks, so an unused
+ * One ensemble as the console sees it. It holds a session only while a page is open, so an idle
  * console costs the ensemble nothing.
  */
 import { randomBytes } from "node:crypto";
@@ -11,21 +11,21 @@ import type { Backups } from "./backups/backups.ts";
 import { ConsoleError } from "./console-error.ts";
 
 export interface EnsembleContextOptions extends AdminContextOptions {
-  /** The name for people. */
+  /** The display name. */
   readonly name: string;
-  /** The path at which the sessions of `connect` see the root. @default "" */
+  /** The chroot of the sessions that `connect` opens. @default "" */
   readonly chroot?: string;
   /** Opens a session that is not renewed. */
   readonly connect: () => Promise<EnsembleClient>;
-  /** The logins with which the checks read the tree. @default those of the target */
+  /** The credentials with which the checks read the tree. @default those of the target */
   readonly checksAs?: AdminLogins;
-  /** Only for members in pods, whose other ports are not in reach: returns the node of one. */
+  /** Returns a member's Kubernetes node. Only set for pods, whose other ports are unreachable. */
   readonly nodeOf?: (member: { readonly name: string }) => Promise<string | undefined>;
-  /** Or why there are none, and how to get some. @default the advice to name an archive */
+  /** The backups, or why there are none. @default the advice to pass --archive */
   readonly backups?: Backups | Unavailable;
 }
 
-/** How long the session and the parts stay after the last call. */
+/** How long the session and the cached parts outlive the last call. */
 const IDLE_MS = 60_000;
 /** An ordinary election is over within this time. */
 const RECONNECT_MS = 2000;
@@ -41,7 +41,7 @@ export class EnsembleContext extends AdminContext<EnsembleContextOptions> {
     return this.#readerId;
   }
 
-  /** Servers tell whole paths, but the tree begins at the chroot. Returns null outside it. */
+  /** Converts an absolute path to one relative to the chroot. Returns null outside it. */
   treePathOf(path: string): string | null {
     const { chroot = "" } = this.options;
     return path.startsWith(`${chroot}/`) ? path.slice(chroot.length) : null;
@@ -126,7 +126,7 @@ async function isUsable(client: EnsembleClient): Promise<boolean> {
       if (state === "connected" || client.hasEnded) break;
     }
   } catch (cause) {
-    throw new ConsoleError("notServing", "No server serves at the moment", { cause });
+    throw new ConsoleError("notServing", "No server is serving", { cause });
   }
   return !client.hasEnded;
 }

@@ -1,4 +1,4 @@
-/** Decides who may see which ensemble. */
+/** Authenticates console users, and authorizes their access to ensembles. */
 import { createHash, timingSafeEqual } from "node:crypto";
 import type { Unavailable } from "./api/call.ts";
 import type { Caller, EnsembleChoice } from "./api/session.ts";
@@ -9,26 +9,26 @@ import type { EnsembleContext } from "./ensemble-context.ts";
 export interface TokenCheck {
   /** Tells the login page where a token comes from. */
   readonly hint: string;
-  /** @throws ConsoleError `notLoggedIn` for a token that proves nobody. */
+  /** @throws ConsoleError `notLoggedIn` for an invalid token. */
   readonly check: (token: string) => Promise<void>;
 }
 
 export interface Gate extends TokenCheck {
   /**
-   * Is asked at each call, and now and then during a stream.
+   * Runs for each call, and periodically during a stream.
    *
    * @param key - `namespace/name` from the address of the page; null if it names no ensemble.
    * @throws ConsoleError `notLoggedIn`, `notAllowed` or `notFound`.
    */
   admit(token: string, key: string | null): Promise<Admission>;
-  /** Returns the ensembles that the caller may look at. A gate to one ensemble has no list. */
+  /** Returns the ensembles that the caller may view. Absent for a single-ensemble console. */
   list?(token: string): Promise<EnsembleChoice>;
 }
 
 export interface Admission {
   readonly caller: Caller;
   readonly ensemble: EnsembleContext;
-  /** Replaces the ensemble's backups where they depend on the caller's rights. */
+  /** Replaces the ensemble's backups where they depend on the caller's permissions. */
   readonly findBackups?: () => Promise<Backups | Unavailable>;
 }
 
@@ -36,10 +36,10 @@ export interface Admission {
 export function acceptToken(token: string): TokenCheck {
   const digestOf = (text: string): Buffer => createHash("sha256").update(text).digest();
   return {
-    hint: "Open the address that the console printed at its start, or paste its token.",
+    hint: "Open the URL that the console printed at startup, or paste its token.",
     async check(given) {
       if (timingSafeEqual(digestOf(given), digestOf(token))) return;
-      throw new ConsoleError("notLoggedIn", "This is not the token of the running console");
+      throw new ConsoleError("notLoggedIn", "Invalid token for this console");
     },
   };
 }

@@ -1,13 +1,13 @@
-/** The type of the functions that answer calls. */
+/** The type of the handlers for calls. */
 import type { Call, Calls, InputOf } from "./api/call.ts";
 import type { Admission } from "./gate.ts";
 
 export interface Context extends Admission {
-  /** Aborts when the page has left. A change is never aborted, so that it does not stop halfway. */
+  /** Aborts when the browser disconnects, except for changes, which must not stop halfway. */
   readonly signal: AbortSignal;
 }
 
-/** Gets an input that is checked, from a caller who has the right. */
+/** Receives validated input from an authorized caller. */
 type Handler<Described extends Call> = (
   input: InputOf<Described>,
   context: Context,

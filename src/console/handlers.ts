@@ -1,4 +1,4 @@
-/** The functions that answer all calls. */
+/** The handlers for all calls. */
 import type { AllCalls } from "./api/calls.ts";
 import { backupHandlers } from "./backups/backup-handlers.ts";
 import { clientHandlers } from "./clients/client-handlers.ts";

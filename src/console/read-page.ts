@@ -1,4 +1,4 @@
-/** Reads the console's page, which the build makes. The single file has another module here. */
+/** Reads the console's built page. The single-file bundle replaces this module. */
 import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { errnoOf } from "../base/index.ts";

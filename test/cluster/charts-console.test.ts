@@ -21,7 +21,7 @@ const PATIENCE = { timeout: 60_000, interval: 250 };
 
 const role = (right: string): string => `console-${right}.ensemble-operator.${HOME}.ensemble.dev`;
 const lack = (right: string, namespace: string = SHOP): string => {
-  return `You lack the right to ${right} in the namespace ${namespace}`;
+  return `You lack permission to ${right} in the namespace ${namespace}`;
 };
 
 function object(kind: string, namespace: string, name: string, spec: object): object {
@@ -51,7 +51,7 @@ describe("The chart's console", () => {
   const search = (token: string) => as(token).call("searchValues", { path: "/", text: "a" });
   const remove = (token: string) => as(token).call("deleteNodes", { path: "/a", fingerprint: "" });
   /** The answer to a call that the gate has let through. */
-  const NO_PODS = "No member of zk runs: it has no pods";
+  const NO_PODS = "No member of zk is running: it has no pods";
 
   beforeAll(async () => {
     await removeDefinitions();
@@ -247,9 +247,7 @@ describe("The chart's console", () => {
       name,
       lacks: { edit: "This console was started with --read-only" },
     });
-    expect(plugin.log).toContain(
-      "needs a token, and you use none. The console runs on this machine",
-    );
+    expect(plugin.log).toContain("requires token authentication. The console runs on this machine");
     const stranger = new ConsoleAddress(`${plugin.origin}/#token=${tokens.edit}`);
     await expect(stranger.call("session", {})).rejects.toMatchObject({ status: 401 });
   });
@@ -259,6 +257,6 @@ describe("The chart's console", () => {
     await setStatus("ensemble zk", { operator: `${SHOP}/ensemble-operator` });
     const plugin = await startPlugin(tokens.builtIn, `zk -n ${SHOP}`);
     expect((await plugin.call("session", {})).lacks.read).toBe(lack("get ensembles/data"));
-    expect(plugin.log).toContain("The operator's chart has no console for you");
+    expect(plugin.log).toContain("The operator's chart has no console that you can access");
   });
 });

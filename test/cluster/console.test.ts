@@ -108,13 +108,16 @@ describe.skipIf(!HAS_PODS)("In pods", () => {
       await expectWell(plugin);
 
       await page.getByRole("link", { name: "shop/orders" }).click();
-      await expectText(page.getByRole("table"), /shop\/orders\s+well\s+1 of 1\s+shop\/payments/u);
+      await expectText(
+        page.getByRole("table"),
+        /shop\/orders\s+healthy\s+1 of 1\s+shop\/payments/u,
+      );
       await expectAccessible(page);
       await takePicture(page, "ensembles");
       await page.setViewportSize(PHONE.viewport);
       await expectAccessible(page);
       await page.getByRole("link", { name: "shop/payments" }).click();
-      await expectText(page.getByRole("alert"), "The members demand a certificate");
+      await expectText(page.getByRole("alert"), "The members require a client certificate");
     });
 
     test("the chart's console reaches members that demand a certificate, once it may", async () => {

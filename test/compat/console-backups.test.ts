@@ -24,7 +24,7 @@ await describeWithPeers("Backups in the console", [() => installApacheZooKeeper(
     expect(await site.call("backups", {})).toMatchObject({
       archive: "zookeeper",
       bases: [{}],
-      warnings: [expect.stringContaining("The servers have no identity")],
+      warnings: [expect.stringContaining("The servers have no ensemble id")],
     });
 
     await client.delete("/app/config");

@@ -88,7 +88,7 @@ await describeWithPeers("The console's clients on ZooKeeper", [installApacheZooK
       expect(key("minSessionTimeout")).toMatchObject({ isChanged: false, values: [{}] });
       expect(key("snapCount")?.values).toEqual([]);
       expect(key("forceSync")?.warnings).toMatchObject(way === "words" ? [] : [{ isGrave: true }]);
-      expect(view.gaps[0]?.unknown).toContain("ZooKeeper tells only some keys");
+      expect(view.gaps[0]?.unknown).toContain("ZooKeeper reports only some keys");
       expect(JSON.stringify(view)).not.toContain("hush");
     });
   }

@@ -35,7 +35,7 @@ await describeWithPeers("The overview of ZooKeeper's servers", [installApacheZoo
       group.ids.map((id) => ({ id, role: id === leader ? "leader" : "follower" })),
     );
     expect(unknown.join("\n")).toContain("'mntr' is not in 4lw.commands.whitelist");
-    expect(JSON.stringify(plots.missing)).toContain("because Apache ZooKeeper keeps no past");
+    expect(JSON.stringify(plots.missing)).toContain("because Apache ZooKeeper keeps no history");
     expect(JSON.stringify(handOver)).toContain(
       "Apache ZooKeeper does not support leadership transfer",
     );
@@ -64,6 +64,6 @@ await describeWithPeers("The overview of ZooKeeper's servers", [installApacheZoo
     await group.kill([killed]);
     const events = async () => (await view()).events.map(({ text }) => text);
     await expect.poll(events, patient).toContain(`Server ${killed}: not running`);
-    await expect.poll(events, patient).toContain(`Server ${await group.whenLed()} leads`);
+    await expect.poll(events, patient).toContain(`Server ${await group.whenLed()} is leader`);
   });
 });

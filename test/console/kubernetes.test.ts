@@ -23,13 +23,13 @@ describe("findLacks()", () => {
   };
 
   test("gives no right to the data without the right to get the Ensemble", async () => {
-    const reason = "You lack the right to get ensembles in the namespace shop";
+    const reason = "You lack permission to get ensembles in the namespace shop";
     const lacks = await lacksWith("get data", "update data");
     expect(lacks).toEqual({ look: reason, read: reason, edit: reason });
   });
 
   test("lets nobody change values that they may not read", async () => {
-    const reason = "You lack the right to get ensembles/data in the namespace shop";
+    const reason = "You lack permission to get ensembles/data in the namespace shop";
     expect(await lacksWith("get", "update data")).toEqual({ read: reason, edit: reason });
   });
 });

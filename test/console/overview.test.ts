@@ -101,7 +101,7 @@ test("the past of a server whose clock is an hour ahead gets the console's time"
   const past = new MemberPast({ wallMs: () => NOW * 1000, monotonicMs: () => 0 }, list);
   const probe = lookAt(0, (server.address() as AddressInfo).port);
   expect(await past.update(probe, { timeoutMs: 30_000 })).toBe(true);
-  expect(list.newest(9)).toMatchObject([{ ms: (NOW - 5) * 1000, text: "Server 1 has started" }]);
+  expect(list.newest(9)).toMatchObject([{ ms: (NOW - 5) * 1000, text: "Server 1 started" }]);
   expect(past.samples.firstSecond).toBe(NOW - 1);
 });
 
@@ -112,14 +112,14 @@ test("the console notes only what the members do not tell themselves", () => {
     { role: "leader" },
     { role: null, problem: "lookingForLeader" },
   );
-  const seen = ["Server 1: not running", "Server 2 leads", "Server 3 is back"];
+  const seen = ["Server 1: not running", "Server 2 is leader", "Server 3 is back"];
   expect(texts(before, now)).toEqual([...seen, "Server 3: has no leader"]);
   expect(texts(before, now, "zk1", "zk2")).toEqual([seen[0], seen[2]]);
   const twins = statusOf({ name: "host" }, { name: "host", role: null, problem: "noAddress" });
   expect(texts(twins, twins)).toEqual([]);
   expect(texts(statusOf({}), statusOf({ problem: "behind" }))).toEqual([]);
   expect(texts(statusOf({}), statusOf({}, { votes: false }))).toEqual([
-    "The members have changed: voters 1; observers 2",
+    "Membership changed: voters 1; observers 2",
   ]);
 });
 
@@ -131,7 +131,7 @@ test("events are in the order of their times, and one that all members tell show
   list.add("two", 1000, wordEvent({ kind: "problem", code: "disk-full" }, 2)!);
   list.add("two", 5000, wordEvent({ kind: "sessions_expired", count: 1200 }, 2)!);
   expect(list.newest(9).map(({ text }) => text)).toEqual([
-    "The members have changed: voters 1, 2",
+    "Membership changed: voters 1, 2",
     "1,200 sessions expired",
     "Server 2: disk full",
   ]);

@@ -1,4 +1,4 @@
-/** The calls of the page Backups. */
+/** The calls of the Backups page. */
 import * as v from "valibot";
 import { returns, type Calls, type Unavailable } from "./call.ts";
 
@@ -7,7 +7,7 @@ const zxid = v.pipe(
   v.regex(/^0x[0-9a-f]{1,16}$/u, "Expected a zxid such as 0x1000002"),
 );
 
-/** A moment to restore: the newest one, a time, or right after or before a transaction. */
+/** A recovery target: the latest point, a time, or right after or before a transaction. */
 export const when = v.variant("kind", [
   v.object({ kind: v.literal("latest") }),
   v.object({
@@ -19,7 +19,7 @@ export const when = v.variant("kind", [
 ]);
 export type When = v.InferInput<typeof when>;
 
-/** A copy of all data. */
+/** A base backup. */
 export interface BaseView {
   readonly zxid: string;
   readonly timeMs: number;
@@ -29,25 +29,25 @@ export interface BaseView {
 }
 
 export interface Holdings {
-  /** For people: a folder, a bucket or the name of a store. */
+  /** For display: a directory, a bucket or a store name. */
   readonly place: string;
   /** The name of the ensemble's archive there; null if it has none yet. */
   readonly archive: string | null;
-  /** The times that can be restored, oldest first. There is a gap between two ranges. */
+  /** The recovery windows, oldest first. There is a gap between two ranges. */
   readonly ranges: readonly { readonly fromMs: number; readonly toMs: number }[];
   /** Newest first. */
   readonly bases: readonly BaseView[];
-  /** For how long the archive may have lacked something; 0 if it has everything. */
+  /** The archive lag; 0 if the archive is up to date. */
   readonly behindMs: number | Unavailable;
-  /** When the archive was last restored as a test; null if it never was. */
+  /** The time of the last restore test; null if there was none. */
   readonly verifiedMs: number | null | Unavailable;
-  /** Sentences that the user must read before a restore, such as a doubt whose data this is. */
+  /** Shown before a restore, such as that the archive may belong to another ensemble. */
   readonly warnings: readonly string[];
 }
 
-/** All that one session has deleted in one go. */
+/** A run of deletions by one session. */
 export interface DeletionView {
-  /** The lowest node that is at or above all deleted nodes. */
+  /** The lowest common ancestor of the deleted nodes. */
   readonly path: string;
   readonly nodeCount: number;
   readonly session: string;
@@ -57,7 +57,7 @@ export interface DeletionView {
 }
 
 export interface BackupsView extends Holdings {
-  /** The reason for each ability that is missing. */
+  /** Why each operation is unavailable; null if it is available. */
   readonly cannot: Readonly<Record<"backUp" | "read" | "findDeletions", string | null>>;
   readonly fullRestore: string;
 }

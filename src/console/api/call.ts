@@ -10,7 +10,7 @@ export interface Call<Result = unknown> {
   readonly input: GenericSchema;
   /** Exists only as a type. */
   readonly result: Result;
-  /** The fields of the input that the log shows for a change. Values of nodes never belong here. */
+  /** The input fields to log for a change. Never include znode data. */
   readonly logged?: readonly string[];
 }
 
@@ -23,12 +23,12 @@ export function returns<Result>(): Result {
   return undefined as Result;
 }
 
-/** A value that the servers cannot tell, with the reason. The page shows it in grey. */
+/** A value that the servers do not report, with the reason. The page shows it in grey. */
 export interface Unavailable {
   readonly unknown: string;
 }
 
-/** Something that these servers do not tell. They are named by id, or else by address. */
+/** Data that these servers do not report. They are named by id, or else by address. */
 export interface UnavailableServers extends Unavailable {
   readonly servers: readonly string[];
 }
@@ -46,12 +46,12 @@ export type FailureCode =
   | "notLoggedIn"
   | "notAllowed"
   | "notFound"
-  /** Somebody else has changed what the request is based on. */
+  /** The request is based on stale state. */
   | "conflict"
   | "notServing"
   | "failed";
 
-/** One line of an answer. A failure is the last line. */
+/** One line of a response. A failure is the last line. */
 export type Line<Result> =
   | { readonly result: Result }
   | { readonly failure: { readonly code: FailureCode; readonly message: string } };

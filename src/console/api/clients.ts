@@ -1,4 +1,4 @@
-/** The calls of the page Clients. */
+/** The calls of the Clients page. */
 import { maxLength, object, picklist, pipe, regex, string } from "valibot";
 import { SESSION_ORDERS, type ListedSession } from "../../wire/index.ts";
 import { returns, type Calls, type UnavailableServers, type Unavailable } from "./call.ts";

@@ -1,8 +1,8 @@
-/** The calls of the pages Load and Checks: the results of `top` and `doctor`. */
+/** The calls of the Load and Checks pages: the results of `top` and `doctor`. */
 import { object } from "valibot";
 import { returns, type Calls } from "./call.ts";
 
-/** Amounts per second. Null stands for unknown. */
+/** Rates per second; null if unknown. */
 export interface RatesView {
   readonly requests: number;
   readonly reads: number | null;
@@ -30,7 +30,7 @@ export interface LoadView {
 
 export interface CheckView {
   readonly check: string;
-  /** What has been shown, if the check had all its facts and has found nothing. */
+  /** What was verified, if the check ran completely and had no findings. */
   readonly passed?: string;
   readonly findings: readonly {
     readonly kind: "error" | "warning";

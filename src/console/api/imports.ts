@@ -1,4 +1,4 @@
-/** The calls that export nodes, and that bring them back from a file or from a backup. */
+/** The calls that export nodes, and import them from a file or a backup. */
 import * as v from "valibot";
 import { when, type Step } from "./backups.ts";
 import { nodePath, returns, type Calls } from "./call.ts";
@@ -30,7 +30,7 @@ export interface Counts {
 
 /** A value or an ACL, as one short line. */
 export interface Excerpt {
-  /** Null if the value is no text. */
+  /** Null if the value is not text. */
   readonly text: string | null;
   /** The size of a value; null for an ACL and for a counter. */
   readonly bytes: number | null;
@@ -45,7 +45,7 @@ export interface Change {
 
 export interface Comparison extends Counts {
   readonly path: string;
-  /** The moment of the file or the backup. */
+  /** The point in time of the file or the backup. */
   readonly zxid: string;
   readonly timeMs: number;
   readonly isConsistent: boolean;
@@ -55,7 +55,7 @@ export interface Comparison extends Counts {
   readonly unlisted: number;
   /** Protected nodes that keep their ACLs, because the import would open them. */
   readonly keptAcls: number;
-  /** Stands for all changes, with the values before and after. */
+  /** A hash of all changes, including the old and new values. */
   readonly fingerprint: string;
 }
 

@@ -1,10 +1,10 @@
-/** The calls of the page Overview: the state of the ensemble, its past, and the hand-over. */
+/** The calls of the Overview page: ensemble status, history and leadership transfer. */
 import * as v from "valibot";
 import { returns, type Calls, type Unavailable } from "./call.ts";
 
 export type Tone = "good" | "warn" | "bad" | "plain";
 
-/** Null stands for a figure that the member does not tell. */
+/** A metric is null if the member does not report it. */
 export interface MemberView {
   readonly id: number | null;
   /** Its address, or the name of its pod. */
@@ -13,7 +13,7 @@ export interface MemberView {
   readonly title: string;
   readonly role: string | null;
   readonly problem: string | null;
-  /** The server's or the network's own words about the problem. */
+  /** The underlying server or network error. */
   readonly detail: string | null;
   readonly lag: number | null;
   readonly syncMs: number | null;
@@ -53,13 +53,13 @@ export interface HandOverChoice {
   readonly targets: readonly { readonly id: number; readonly hindrance: string | null }[];
 }
 
-/** The tree as one member has it. Null stands for a figure that it does not tell. */
+/** The tree size on one member. A metric is null if the member does not report it. */
 export interface TreeSize {
   readonly nodes: number;
   readonly ephemerals: number | null;
   /** Of paths and values. */
   readonly bytes: number | null;
-  /** The memory that the data takes, and the most that it may take. */
+  /** The data's memory usage and limit. */
   readonly room: { readonly usedBytes: number; readonly maxBytes: number } | null;
 }
 
@@ -71,7 +71,7 @@ export interface OverviewView {
   /** The steps to take, the most urgent first. */
   readonly next: readonly string[];
   readonly members: readonly MemberView[];
-  /** The gaps in the table of members, each with its reason. */
+  /** What is missing from the member table, and why. */
   readonly unknown: readonly string[];
   /** Null if no member serves. */
   readonly size: TreeSize | null;

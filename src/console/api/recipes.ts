@@ -1,4 +1,4 @@
-/** The calls of the page Locks and queues. */
+/** The calls of the Locks and queues page. */
 import * as v from "valibot";
 import { nodePath, returns, type Calls } from "./call.ts";
 
@@ -8,7 +8,7 @@ export interface RecipeEntry {
   /** When the node was created; for an item that is being worked on, when it was claimed. */
   readonly sinceMs: number;
   readonly session: string | null;
-  /** The beginning of the value; null if it is empty, long, no text, or not to be read. */
+  /** A preview of the value; null if it is empty, large, binary or unreadable. */
   readonly label: string | null;
   /** Only in a read-write lock. */
   readonly access: "read" | "write" | null;
@@ -38,7 +38,7 @@ export interface RecipeView {
     | "runOnce";
   /** The library whose layout the nodes have. */
   readonly library: string | null;
-  /** Names the other recipes that have the same nodes. */
+  /** Names other recipes with the same znode layout. */
   readonly doubt: string | null;
   /** Holders, the leader, members, or items that are being worked on. */
   readonly active: RecipeEntries;
@@ -55,9 +55,9 @@ export interface RecipeView {
 
 export interface ScanProgress {
   readonly visited: number;
-  /** Nodes beyond the scan's limits. Neither they nor the nodes below them were looked at. */
+  /** Nodes beyond the scan's limits. Their subtrees were not visited. */
   readonly skipped: number;
-  /** Nodes that their ACL keeps from being listed. */
+  /** Nodes whose ACL denies listing. */
   readonly denied: number;
   readonly isDone: boolean;
 }
@@ -81,7 +81,7 @@ export const recipeCalls = {
     input: v.object({ path: nodePath, filter: v.string(), from }),
     result: returns<RecipeList | null>(),
   },
-  /** The result is null while the node is no recipe. */
+  /** The result is null while the node is not a recipe. */
   followRecipe: {
     needs: "look",
     input: v.object({ path: nodePath, activeFrom: from, waitingFrom: from }),

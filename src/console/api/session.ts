@@ -4,7 +4,7 @@ import { returns, type Calls, type Right } from "./call.ts";
 
 export interface Caller {
   readonly name: string;
-  /** The reason for each right that the caller lacks. */
+  /** The reason for each permission that the caller lacks. */
   readonly lacks: Readonly<Partial<Record<Right, string>>>;
 }
 
@@ -12,7 +12,7 @@ export interface SessionView extends Caller {
   readonly ensemble: string;
 }
 
-/** The answer to `POST /api/ensembles`, where a console has several. */
+/** The response to `POST /api/ensembles`, where a console has several. */
 export interface EnsembleChoice {
   readonly user: string;
   readonly ensembles: readonly {

@@ -1,4 +1,4 @@
-/** The call of the page Settings. */
+/** The call of the Settings page. */
 import { object } from "valibot";
 import { returns, type Calls, type UnavailableServers } from "./call.ts";
 
@@ -27,10 +27,10 @@ export interface Setting {
   readonly unit: string | null;
   /** How a new value takes effect. */
   readonly takes: "reload" | "restart" | "noEffect";
-  /** Empty if no server tells the value. */
+  /** Empty if no server reports the value. */
   readonly values: readonly SettingValue[];
   readonly isChanged: boolean;
-  /** Ports, addresses and files may differ without counting here. */
+  /** Configuration drift. Always false for ports, addresses and files. */
   readonly differs: boolean;
   readonly warnings: readonly SettingWarning[];
 }

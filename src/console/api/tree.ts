@@ -1,4 +1,4 @@
-/** The calls of the page Tree. */
+/** The calls of the Tree page. */
 import * as v from "valibot";
 import { nodePath, returns, type Calls, type Unavailable } from "./call.ts";
 
@@ -6,20 +6,20 @@ export interface Row {
   readonly path: string;
   /** 0 for the root. */
   readonly depth: number;
-  /** The place among the siblings, from 1, and their number. */
+  /** The 1-based position among the siblings, and their count. */
   readonly place: number;
   readonly siblings: number;
   readonly children: number;
   readonly bytes: number;
   readonly isEphemeral: boolean;
   readonly isOpen: boolean;
-  /** The beginning of the value; null if it is long, no text, or not to be read. */
+  /** A preview of the value; null if it is large, binary or unreadable. */
   readonly preview: string | null;
   /** Why the node cannot be read or listed. */
   readonly problem: string | null;
 }
 
-/** Some rows of the tree as it is unfolded. */
+/** A window of rows in the expanded tree. */
 export interface RowWindow {
   readonly total: number;
   readonly from: number;
@@ -61,7 +61,7 @@ export interface SearchStep {
   /** The matches since the step before. */
   readonly matches: readonly { readonly path: string; readonly excerpt: string | null }[];
   readonly visited: number;
-  /** Nodes that their ACL keeps from being searched. */
+  /** Nodes whose ACL denies the search. */
   readonly denied: number;
   /** Null while the search runs. */
   readonly end: "complete" | "enough" | null;
@@ -70,7 +70,7 @@ export interface SearchStep {
 export interface DeletionPlan {
   readonly nodes: number;
   readonly ephemerals: number;
-  /** Stands for exactly these nodes. */
+  /** A hash that identifies exactly this set of nodes. */
   readonly fingerprint: string;
 }
 

@@ -1,4 +1,4 @@
-/** Tells what the backups of an ensemble can do, and why not. */
+/** Determines which backup operations are available to a caller. */
 import type { BackupsView } from "../api/backups.ts";
 import type { Unavailable } from "../api/call.ts";
 import { ConsoleError } from "../console-error.ts";
@@ -17,7 +17,7 @@ export async function backupsOf({
   return (await findBackups?.()) ?? ensemble.options.backups ?? null;
 }
 
-/** @throws ConsoleError with the reason if the ability is missing. */
+/** @throws ConsoleError with the reason if the operation is unavailable. */
 export async function abilityOf<Name extends Ability>(
   admission: Admission,
   name: Name,

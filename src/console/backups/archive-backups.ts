@@ -1,4 +1,4 @@
-/** The backups in an archive that the console reads by itself: a folder, or a bucket. */
+/** Backups in an archive that the console reads directly: a directory or a bucket. */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { AskedEnsemble } from "../../admin/index.ts";
 import {
@@ -23,7 +23,7 @@ import type { Choice, Running } from "./choose-archive.ts";
 import { parseSubtree } from "./parse-subtree.ts";
 
 export interface ArchiveOptions extends ArchiverOptions {
-  /** Where `store` is, as the user states it, and its keys. A thread opens it again. */
+  /** The location of `store` and its keys, so that a worker thread can reopen it. */
   readonly archive: string;
   readonly keys: StoreKeys;
   /** The archive in the store that the user has named. */
@@ -40,15 +40,15 @@ const AHEAD =
   "The archive has newer transactions than the servers. " +
   "It belongs to another ensemble, or the servers have lost data.";
 const PLAIN =
-  "The archive is not encrypted. After an encrypted backup, archivers without a key could not " +
-  "write to it. Start the console without --identity and --recipient.";
+  "The archive is not encrypted, and an encrypted backup would lock out archivers without a key. " +
+  "Start the console without --identity and --recipient.";
 
 export class ArchiveBackups implements Backups {
   readonly fullRestore: string;
   readonly #options: ArchiveOptions;
-  /** The last answer of the servers. It still identifies them while they are down. */
+  /** The last response of the servers. It still identifies them while they are down. */
   #running: Running | undefined;
-  /** The end of the archive at which it has last failed to catch up. */
+  /** The archive's last zxid after the previous wait for it to catch up. */
   #stuckAt: bigint | undefined;
 
   constructor(options: ArchiveOptions) {
@@ -70,8 +70,8 @@ export class ArchiveBackups implements Backups {
     const { archive, ranges, end } = held;
     const unknown =
       (end === undefined && "Nothing is archived") ||
-      (isForeign && "The archive follows another ensemble") ||
-      (zxid === null && "No server leads, so the newest transaction is not known");
+      (isForeign && "The archive belongs to another ensemble") ||
+      (zxid === null && "There is no leader, so the latest transaction is unknown");
     const behindMs = lacks(end) ? Math.max(1, clock.wallMs() - end.timeMs) : 0;
     const isAhead = !isForeign && (await this.#isAhead(end, zxid));
     const problems = findProblems(archive).slice(0, PROBLEMS_MAX);
@@ -107,7 +107,7 @@ export class ArchiveBackups implements Backups {
     const { root, store } = this.#options;
     const place = pathAt(root, path === "/" ? "" : path);
     if (isZooKeeperPath(place)) {
-      throw new ConsoleError("badInput", `Cannot restore '${path}': it belongs to the servers`);
+      throw new ConsoleError("badInput", `Cannot restore '${path}': it is a reserved path`);
     }
     const target = "zxid" in when ? { ...when, zxid: BigInt(when.zxid) } : when;
     const order = {
@@ -135,7 +135,7 @@ export class ArchiveBackups implements Backups {
     const running = await askRunning(target);
     this.#running = running ?? this.#running;
     if (this.#running === undefined) {
-      const message = "No server answers, so the console cannot tell which archive is theirs";
+      const message = "Cannot identify the ensemble's archive: no server is reachable";
       throw new ConsoleError("notServing", message);
     }
     const choice = chooseArchive(this.#running.identity, named, name);
@@ -154,7 +154,7 @@ export class ArchiveBackups implements Backups {
     return { archive, ranges, end: ranges.at(-1)?.to };
   }
 
-  /** Asks the leader again, because the archive may have grown since it told `zxid`. */
+  /** Queries the leader again, because the archive may have grown since it reported `zxid`. */
   async #isAhead(end: Moment | undefined, zxid: bigint | null): Promise<boolean> {
     if (end === undefined || zxid === null || end.zxid <= zxid) return false;
     return end.zxid > ((await askRunning(this.#options.target))?.zxid ?? end.zxid);
@@ -170,7 +170,7 @@ export class ArchiveBackups implements Backups {
     const names = (await listHistories(this.#options.store)).names.map((name) => `'${name}'`);
     if (names.length === 0) return [];
     const advice = "To restore from one of them, start the console with --ensemble and its name.";
-    return [`This place has only other archives: ${names.join(", ")}. ${advice}`];
+    return [`This location has only other archives: ${names.join(", ")}. ${advice}`];
   }
 }
 

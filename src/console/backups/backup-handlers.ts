@@ -1,4 +1,4 @@
-/** Answers the calls of the page Backups, and those for export and import. */
+/** Handles the calls of the Backups page, and those for export and import. */
 import { setImmediate as pause } from "node:timers/promises";
 import type { Holdings, backupCalls, When } from "../api/backups.ts";
 import type { importCalls } from "../api/imports.ts";
@@ -11,7 +11,7 @@ import { JobQueue } from "./job-queue.ts";
 import { exportLive, formatSubtree, type Subtree } from "../../subtree/index.ts";
 
 const HOUR_MS = 3_600_000;
-/** A description is used for this many times as long as it took: an archive may be huge. */
+/** A description is cached for this multiple of its read time: an archive may be huge. */
 const REUSE_FACTOR = 3;
 
 /** The last description of the backups, which all users share. */

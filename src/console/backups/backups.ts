@@ -1,14 +1,14 @@
-/** The backups of an ensemble, wherever they are. A missing ability has the reason instead. */
+/** An ensemble's backups, in any store. An unavailable operation holds the reason instead. */
 import type { Subtree } from "../../subtree/index.ts";
 import type { DeletionView, Holdings, When } from "../api/backups.ts";
 import type { Unavailable } from "../api/call.ts";
 
 export interface Backups {
-  /** Is called every few seconds while somebody looks. */
+  /** Polled every few seconds while the page is open. */
   readonly describe: () => Promise<Holdings>;
   /** Resolves when the backup is complete. */
   readonly backUp: ((user: string) => Promise<void>) | Unavailable;
-  /** Returns a node and all below it as they were. `path` is as the page shows it. */
+  /** Returns a subtree at a point in time. `path` is relative to the console's chroot. */
   readonly read:
     ((path: string, when: When, signal: AbortSignal) => Promise<Subtree>) | Unavailable;
   /** Returns the largest deletions of the last `withinMs` that are archived, newest first. */

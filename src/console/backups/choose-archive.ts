@@ -24,7 +24,7 @@ export interface Choice {
   readonly warnings: readonly string[];
 }
 
-/** Returns null if no server can tell. */
+/** Returns null if no server reports its state. */
 export async function askRunning({ find, options }: AskedEnsemble): Promise<Running | null> {
   const { members } = await find();
   const asked = members.map(async ({ address, isForeign, tls = options.tls }) => {
@@ -47,11 +47,11 @@ export function chooseArchive(
 ): Choice {
   const name = named ?? identity ?? fallback;
   if (identity === null) {
-    const doubt = `The servers have no identity. Make sure that the archive '${name}' is theirs.`;
+    const doubt = `The servers have no ensemble id. Verify that archive '${name}' is theirs.`;
     return { name, isForeign: false, warnings: [doubt] };
   }
   if (familyOf(name) === identity) return { name, isForeign: false, warnings: [] };
-  const whose = `--ensemble names '${name}', and the running one is '${identity}'`;
+  const whose = `--ensemble is '${name}', but the running ensemble is '${identity}'`;
   return { name, isForeign: true, warnings: [`This is the data of another ensemble: ${whose}.`] };
 }
 
@@ -68,7 +68,7 @@ export async function chooseHistory(
   for (const ensemble of historyId === null ? [] : histories.toReversed()) {
     const archive = await openArchive(store, ensemble, { from: { kind: "latest" } });
     const origin = await findOrigin(store, archive);
-    // The identity of the history settles what the name leaves open.
+    // A matching history id proves ownership, even if the name does not.
     if (origin.historyId === historyId) {
       return { ...choice, ensemble, warnings: choice.isForeign ? choice.warnings : [] };
     }
@@ -76,9 +76,9 @@ export async function chooseHistory(
   }
   const ensemble = histories.at(-1) ?? name;
   const doubts = [
-    ...(isOther ? [`The servers have another history than '${ensemble}'.`] : []),
+    ...(isOther ? [`The servers' history differs from '${ensemble}'.`] : []),
     ...(histories.length > 1
-      ? [`This is the last of the histories ${histories.join(", ")}. --ensemble chooses another.`]
+      ? [`Using the latest of the histories ${histories.join(", ")}. Override with --ensemble.`]
       : []),
   ];
   return { ...choice, ensemble, warnings: [...choice.warnings, ...doubts] };

@@ -1,4 +1,4 @@
-/** Gives the errors of archives, files and imports the codes and the advice of the console. */
+/** Maps archive, file and import errors to console errors. */
 import { BackupError } from "../../backup/index.ts";
 import { TextError } from "../../base/index.ts";
 import { SubtreeError } from "../../subtree/index.ts";

@@ -41,9 +41,9 @@ export async function importNodes(
   const prepared = await prepare(order, context, report);
   return context.ensemble.changeAs(context.caller.name, async (client) => {
     const call = { ...prepared, client };
-    const plan = await compareSubtree({ ...call, onProgress: report("Comparing once more") });
+    const plan = await compareSubtree({ ...call, onProgress: report("Comparing again") });
     if ((await describePlan(plan, call.options.root)).fingerprint !== order.fingerprint) {
-      const reason = "somebody has changed these nodes since the comparison. Compare again";
+      const reason = "these nodes have changed since the comparison. Compare again";
       throw new ConsoleError("conflict", `Nothing was written: ${reason}`);
     }
     const count = report("Writing");

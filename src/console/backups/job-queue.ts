@@ -1,4 +1,4 @@
-/** Runs the heavy jobs of an ensemble in turn, because each may need memory for all data. */
+/** Serializes an ensemble's heavy jobs, because each may load the whole data set. */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Progress, Step } from "../api/backups.ts";
 import { ConsoleError } from "../console-error.ts";
@@ -7,7 +7,7 @@ import { explainBackupError } from "./explain-backup-error.ts";
 const JOBS_MAX = 8;
 const REPORT_EVERY_MS = 250;
 
-/** Names the next step of a job. The function that it returns throws if the user has left. */
+/** Names a job's next step. The returned callback throws once the request is aborted. */
 export type Report = (doing: string) => (done: number, total: number) => void;
 
 export class JobQueue {
@@ -20,7 +20,7 @@ export class JobQueue {
     work: (report: Report) => Promise<Done>,
   ): AsyncGenerator<Step<Done>> {
     if (this.#count === JOBS_MAX) {
-      throw new ConsoleError("failed", `${JOBS_MAX} exports, imports or backups wait: try later`);
+      throw new ConsoleError("failed", `Too many queued jobs (${JOBS_MAX}). Try again later`);
     }
     let progress: Progress = { doing: "Waiting for another job", count: null };
     const report: Report = (doing) => {

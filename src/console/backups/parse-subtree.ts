@@ -1,4 +1,4 @@
-/** Reads the lines of an export, with pauses in which the console answers other users. */
+/** Parses an export, yielding to the event loop so that other users are served. */
 import { setImmediate as pause } from "node:timers/promises";
 import { SubtreeParser, type Subtree } from "../../subtree/index.ts";
 

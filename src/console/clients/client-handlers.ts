@@ -1,4 +1,4 @@
-/** Answers the calls of the page Clients. */
+/** Handles the calls of the Clients page. */
 import { AnswerCache, askSession, findSession, listClients } from "../../admin/actions/index.ts";
 import { postAdmin, reachServers, readListing } from "../../admin/actions/index.ts";
 import { OPERATIONS, formatHex } from "../../wire/index.ts";
@@ -21,7 +21,7 @@ export const clientHandlers: Handlers<typeof clientCalls> = {
   }),
 
   async ephemerals({ session }, { ensemble }) {
-    let reason = "no server serves at the moment";
+    let reason = "no server is serving";
     const { servers } = await reachServers(ensemble);
     for (const server of servers.filter(({ isServing }) => isServing)) {
       const own = await askSession(server, session);
@@ -33,7 +33,7 @@ export const clientHandlers: Handlers<typeof clientCalls> = {
       }
       reason = ephemerals.message;
     }
-    return { unknown: `Ephemeral nodes are unknown: ${reason}.` };
+    return { unknown: `Cannot list ephemeral nodes: ${reason}.` };
   },
 
   async endSession({ session }, context) {

@@ -1,4 +1,4 @@
-/** Answers the calls of the pages Load and Checks. All users share the questions to the servers. */
+/** Handles the calls of the Load and Checks pages. All users share the server queries. */
 import { setTimeout as delay } from "node:timers/promises";
 import { AnswerCache } from "../../admin/actions/index.ts";
 import { sampleLoad, sumLoad, type Load } from "../../diagnose/index.ts";
@@ -22,7 +22,7 @@ export const diagnosisHandlers: Handlers<typeof diagnosisCalls> = {
 
   checks: (_, { ensemble }) => {
     return ensemble.part(AnswerCache).get(["checks"], async () => {
-      // The checks need the code of the server, which a console otherwise does without.
+      // Loaded lazily: only the checks need the server's code.
       const { runChecks } = await import("./run-checks.ts");
       return runChecks(ensemble.options);
     });

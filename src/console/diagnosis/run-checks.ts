@@ -1,4 +1,4 @@
-/** Makes the checks of `doctor` on the ensemble. They read no values, and write nothing. */
+/** Runs the `doctor` checks on the ensemble. They read no values, and write nothing. */
 import { ANSWER_MS_MAX } from "../../admin/index.ts";
 import { CHECK_NAMES, NODES_MAX } from "../../diagnose/doctor/check-names.ts";
 import { evaluate, gatherEnsemble } from "../../diagnose/doctor/index.ts";

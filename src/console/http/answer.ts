@@ -1,4 +1,4 @@
-/** Writes the answer to a call: one line of JSON for each result, and one for a failure. */
+/** Writes the response to a call: one JSON line per result, and one for a failure. */
 import type { Response } from "express";
 import { hideSecrets } from "../../base/index.ts";
 import type { FailureCode, Line } from "../api/call.ts";
@@ -14,7 +14,7 @@ const statusCodes: Readonly<Record<FailureCode, number>> = {
   notServing: 503,
 };
 
-/** Resolves when the reader can take more, or has left. */
+/** Resolves when the response has drained or closed. */
 export async function writeResult(response: Response, result: unknown): Promise<void> {
   if (writeLine(response, 200, { result }) || response.destroyed) return;
   await new Promise<void>((resolve) => {

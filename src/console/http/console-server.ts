@@ -28,7 +28,7 @@ export interface ConsoleOptions {
 
 export interface RunningConsole {
   readonly port: number;
-  /** Completes the changes that have begun, and ends everything else. */
+  /** Waits for in-flight changes, and aborts all other requests. */
   close(): Promise<void>;
 }
 
@@ -88,7 +88,7 @@ function createApp(options: ConsoleOptions, changes: Map<Request, Promise<void>>
     } else if (key === null && name === "ensembles" && gate.list !== undefined) {
       await answer(response, await gate.list(requireToken(request)));
     } else {
-      if (!isCallName(name)) throw new ConsoleError("notFound", `There is no call '${name}'`);
+      if (!isCallName(name)) throw new ConsoleError("notFound", `Unknown call '${name}'`);
       const admit = async () => {
         return withRelayedLacks(await gate.admit(requireToken(request), key), request);
       };
@@ -102,7 +102,7 @@ function createApp(options: ConsoleOptions, changes: Map<Request, Promise<void>>
   app.use(async (error: unknown, request: Request, response: Response, _next: NextFunction) => {
     const known = explain(error);
     if (known === null) logger.error("Call failed", { path: request.path, error });
-    const message = "The console has failed. Its log has the cause";
+    const message = "Internal error. See the console's log";
     await awaitRelayedBody(request);
     endWithFailure(response, known ?? new ConsoleError("failed", message));
   });

@@ -1,6 +1,6 @@
 /**
- * Keeps other web sites out. A foreign `Host` is a name that somebody has pointed to this address,
- * and a foreign `Origin` is another site's page. The browser gets the same rules as headers.
+ * Rejects DNS rebinding (an unknown `Host`) and cross-site requests (an unknown `Origin`). Response
+ * headers make the browser enforce the same rules.
  */
 import { isIP } from "node:net";
 import type { RequestHandler } from "express";
@@ -14,7 +14,7 @@ const HEADERS = {
   "X-Content-Type-Options": "nosniff",
 };
 
-/** @param publicUrls - the addresses under which a proxy or a name offers the console. */
+/** @param publicUrls - the console's external URLs, behind a proxy or a DNS name. */
 export function guardOrigin(publicUrls: readonly URL[]): RequestHandler {
   return (request, response, next) => {
     response.set(HEADERS);
@@ -22,16 +22,16 @@ export function guardOrigin(publicUrls: readonly URL[]): RequestHandler {
     const own = URL.parse(`http://${host}`);
     const name = own?.hostname.replace(/^\[|\]$/gu, "") ?? "";
     const isPublic = publicUrls.some(({ hostname }) => hostname === own?.hostname);
-    // A relayed call has the API server's name. It brings its own token, so no cookie counts.
+    // A relayed call has the API server's host. It carries a token, so cookies are ignored.
     const isRelayed = request.get(RELAYED_TOKEN) !== undefined && origin === undefined;
     if (name !== "localhost" && isIP(name) === 0 && !isPublic && !isRelayed) {
-      const fix = "start it with --public-url to allow that";
-      throw new ConsoleError("notAllowed", `The console does not have the name '${name}': ${fix}`);
+      const fix = "start the console with --public-url to allow it";
+      throw new ConsoleError("notAllowed", `Host '${name}' is not allowed: ${fix}`);
     }
     const origins = [own?.origin, ...publicUrls.map((url) => url.origin)];
     if (origin !== undefined && !origins.includes(origin)) {
       const fix = "if that is the console's address, start it with --public-url";
-      throw new ConsoleError("notAllowed", `The request comes from ${origin}: ${fix}`);
+      throw new ConsoleError("notAllowed", `Origin ${origin} is not allowed: ${fix}`);
     }
     next();
   };

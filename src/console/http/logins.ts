@@ -13,7 +13,7 @@ const IDLE_MS = 12 * 3_600_000;
 
 export class Logins {
   readonly #clock: Clock;
-  /** The one that was used last comes last. */
+  /** In LRU order, least recently used first. */
   readonly #byId = new Map<string, { readonly token: string; readonly usedMs: number }>();
 
   constructor(clock: Clock) {

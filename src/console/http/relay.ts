@@ -21,7 +21,7 @@ const ANSWER_TYPE = "application/x-ndjson";
 export interface Relay extends TokenCheck {
   /** Returns the user's current token for the other console. */
   readonly token: () => Promise<string>;
-  /** The rights that the user does without. */
+  /** The permissions that the user waives, as with --read-only. */
   readonly lacks: Caller["lacks"];
   /** Posts JSON to a path of the other console. */
   readonly send: (call: {
@@ -32,7 +32,7 @@ export interface Relay extends TokenCheck {
   }) => Promise<IncomingMessage>;
 }
 
-/** Passes a call on, and its answer back. */
+/** Forwards a call and streams its response back. */
 export async function relayCall(relay: Relay, request: Request, response: Response): Promise<void> {
   const input = await readInput(v.unknown(), { request, response }, INPUT_BYTES_MAX);
   const left = new AbortController();
@@ -42,7 +42,7 @@ export async function relayCall(relay: Relay, request: Request, response: Respon
     response.status(answer.statusCode ?? 500).type(ANSWER_TYPE);
     await pipeline(answer, response.set("Cache-Control", "no-store"));
   } catch (error) {
-    // A broken answer has closed the connection, and the page asks again.
+    // A broken response has closed the connection, and the page retries.
     if (!response.destroyed) throw error;
   }
 }
@@ -57,19 +57,19 @@ export async function askRelayed(
   const line = await readAnswer(answer)
     .then((text) => JSON.parse(text) as Line<unknown>)
     .catch((cause: unknown) => {
-      throw unreachable("its answer is not complete", cause);
+      throw unreachable("truncated response", cause);
     });
   if ("result" in line) return line.result;
   throw new ConsoleError(line.failure.code, line.failure.message);
 }
 
-/** The API server may cut off an answer that begins before it has passed on the whole request. */
+/** The API server may truncate a response that starts before it has forwarded the request. */
 export async function awaitRelayedBody(request: Request): Promise<void> {
   if (request.get(RELAYED_TOKEN) === undefined || request.complete) return;
   await Promise.allSettled([finished(request.resume())]);
 }
 
-/** Takes away the rights that a relay does without. The header cannot grant any. */
+/** Removes the permissions that a relay waives. The header cannot grant any. */
 export function withRelayedLacks(admission: Admission, request: Request): Admission {
   const { read, edit = read } = Object.fromEntries(new URLSearchParams(request.get(RELAYED_LACKS)));
   if (edit === undefined) return admission;

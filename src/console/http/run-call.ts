@@ -1,4 +1,4 @@
-/** Runs one call: checks the caller's right and the input, answers, and logs changes. */
+/** Runs one call: authorizes the caller, validates the input, responds, and logs changes. */
 import express from "express";
 import type { Request, RequestHandler, Response } from "express";
 import { getDotPath, safeParse, type GenericSchema, type InferOutput } from "valibot";
@@ -15,13 +15,13 @@ export interface Exchange {
   readonly request: Request;
   readonly response: Response;
   readonly logger: Logger;
-  /** Asks the gate. */
+  /** Authenticates the caller and looks up their permissions. */
   readonly admit: () => Promise<Admission>;
 }
 
 type AnyHandler = (input: unknown, context: Context) => Promise<unknown> | AsyncIterable<unknown>;
 
-/** A stream ends at most so long after its caller has lost the right. */
+/** How often a stream rechecks its caller's permissions. */
 const ADMIT_EVERY_MS = 15_000;
 /** A file to import is the largest input. */
 export const INPUT_BYTES_MAX = 128_000_000;
@@ -68,7 +68,7 @@ export async function runCall(name: CallName, exchange: Exchange): Promise<void>
   response.end();
 }
 
-/** Reads the body only now, so that nobody without a right can make the console buffer much. */
+/** Call this after authorization, so that unauthorized callers cannot fill the console's memory. */
 export async function readInput<Schema extends GenericSchema>(
   schema: Schema,
   { request, response }: Pick<Exchange, "request" | "response">,
@@ -98,7 +98,7 @@ async function readJson(
   const text: unknown = request.body;
   // A long text must not stay in memory while its call runs.
   request.body = undefined;
-  // Other sites can send forms without asking, but no JSON.
+  // Other sites can post forms without a CORS preflight, but not JSON.
   if (typeof text !== "string") throw refusal("a body of the type application/json");
   const excess = findJsonExcess(text);
   if (excess !== null) throw refusal(excess);
@@ -114,7 +114,7 @@ function requireRight({ needs }: Call, { caller }: Admission): void {
   if (reason !== undefined) throw new ConsoleError("notAllowed", reason);
 }
 
-/** Returns a signal that aborts when the page has left, or when its user has lost a right. */
+/** Returns a signal that aborts when the browser disconnects or the user loses a permission. */
 function watchReader({ caller }: Admission, { response, admit }: Exchange): AbortSignal {
   const stop = new AbortController();
   const timer = setInterval(() => {

@@ -22,7 +22,7 @@ import { ConsoleError } from "../console-error.ts";
 import { forPage } from "./cluster-context.ts";
 import { findRefusal, type May } from "./rights.ts";
 
-const FIX = "'kubectl ensemble restore' can replace all data";
+const FIX = "Use 'kubectl ensemble restore' for a full restore";
 
 /** Returns the abilities that need the archive's content. */
 export async function reachArchive(
@@ -35,7 +35,7 @@ export async function reachArchive(
     return { read: unknown, findDeletions: unknown };
   };
   const spec = store["spec"] as StoreSpec;
-  if (schedule === undefined) return without("Only the pod of a schedule can read the archive");
+  if (schedule === undefined) return without("Reading the archive requires a backup schedule");
   if (spec.recipients.length > 0)
     return without("The archive is encrypted, and no pod has its key");
   const { archive } = readBackupStatus(schedule);
@@ -53,7 +53,7 @@ export async function reachArchive(
       return forPage(runExport(cluster, archiver, [...words, "--", location, path], signal));
     },
     findDeletions: {
-      unknown: `This lists deletions: kubectl exec -n ${namespace} deploy/${archiver} -- ${log}`,
+      unknown: `To list deletions: kubectl exec -n ${namespace} deploy/${archiver} -- ${log}`,
     },
   };
 }
@@ -73,7 +73,7 @@ async function runExport(
   const pods = await cluster.list(POD, backupLabels(archiver));
   const name = pods.find(isRunning)?.metadata.name;
   if (name === undefined) {
-    throw new ConsoleError("failed", `The pod of ${archiver} does not run. ${FIX}`);
+    throw new ConsoleError("failed", `The ${archiver} pod is not running. ${FIX}`);
   }
   const place = { pod: name, container: BACKUP_CONTAINER };
   const { stdout, stderr, result, close } = await execInPod(cluster, place, ["ensemble", ...words]);
@@ -84,7 +84,7 @@ async function runExport(
     for await (const line of createInterface(stdout)) parser.push(line);
     if (result.isSuccess) return parser.end();
     const reason = (await readAnswer(stderr)).trim().replace(/^ensemble: /u, "");
-    throw new ConsoleError("failed", reason || `The export in ${name} has ended too early`);
+    throw new ConsoleError("failed", reason || `The export in ${name} exited prematurely`);
   } finally {
     signal.removeEventListener("abort", close);
     close();

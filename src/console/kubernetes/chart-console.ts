@@ -40,7 +40,7 @@ export async function findChartConsole({
   const namespace = labels["ensemble.dev/console-namespace"];
   const name = labels["ensemble.dev/console-service"];
   if (typeof namespace !== "string" || typeof name !== "string") {
-    throw new ConsoleError("notFound", "The operator's chart has no console for you");
+    throw new ConsoleError("notFound", "The operator's chart has no console that you can access");
   }
   const connection = new KubeConnection(cluster.config, systemTimers);
   const base = `/api/v1/namespaces/${namespace}/services/${name}:http/proxy`;
@@ -61,13 +61,13 @@ export async function findChartConsole({
 async function readToken({ config }: Cluster): Promise<string> {
   const options: RequestOptions = {};
   await config.applyToHTTPSOptions(options).catch((cause: unknown) => {
-    const message = `Cannot log in to Kubernetes with the kubeconfig: ${String(cause)}`;
+    const message = `Cannot authenticate to Kubernetes with the kubeconfig: ${String(cause)}`;
     throw new ConsoleError("failed", message, { cause });
   });
   const headers = (options.headers ?? {}) as Readonly<Record<string, string | undefined>>;
   const token = /^Bearer (.+)$/u.exec(headers["Authorization"] ?? "")?.[1];
-  // With these, the API server sees another user than the token proves.
+  // With either of these, the API server sees a different user than the token's.
   const isOther = options.cert !== undefined || headers["Impersonate-User"] !== undefined;
   if (token !== undefined && !isOther) return token.trim();
-  throw new ConsoleError("notLoggedIn", "The chart's console needs a token, and you use none");
+  throw new ConsoleError("notLoggedIn", "The chart's console requires token authentication");
 }

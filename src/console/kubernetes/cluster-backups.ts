@@ -1,4 +1,4 @@
-/** The backups of an Ensemble, from its objects. They are used with the caller's rights. */
+/** An Ensemble's backups, read from its custom resources with the caller's permissions. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { EnsembleError, type Clock } from "../../base/index.ts";
 import type { KubeObject } from "../../kube/index.ts";
@@ -22,7 +22,7 @@ import { describeHoldings } from "./describe-holdings.ts";
 import { findRefusal, type May } from "./rights.ts";
 
 const LOOK_MS = 1000;
-/** The operator gives a backup this time by default. */
+/** The operator's default backup timeout. */
 const BACKUP_MS_MAX = 3_600_000;
 
 export async function findBackups(
@@ -74,8 +74,8 @@ async function backUp(target: ClusterEnsemble, store: string, clock: Clock): Pro
     // The operator would start a refused backup whenever the reason is gone.
     if (phase === "Refused") await attempt(cluster.delete(BACKUP, object));
     if (phase === "Refused" || phase === "Failed") {
-      throw new ConsoleError("failed", `The backup ${name} has failed: ${message}`);
+      throw new ConsoleError("failed", `Backup ${name} failed: ${message}`);
     }
   }
-  throw new ConsoleError("failed", `The ${BACKUP.kind} ${name} is not complete after an hour`);
+  throw new ConsoleError("failed", `${BACKUP.kind} ${name} did not complete within an hour`);
 }

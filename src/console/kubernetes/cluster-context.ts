@@ -16,9 +16,9 @@ import { ConsoleError } from "../console-error.ts";
 import { EnsembleContext } from "../ensemble-context.ts";
 import { TimedCache } from "./timed-cache.ts";
 
-/** The way from the console to the members: over forwarded ports, or inside the cluster. */
+/** How the console connects to members: by port forwarding, or from inside the cluster. */
 export interface Way {
-  /** The console's logins at the members. */
+  /** The console's credentials for the members. */
   readonly access: Access;
   /** Returns the current state of the object. */
   readonly read: () => Promise<ClusterEnsemble>;
@@ -75,11 +75,11 @@ export function createClusterContext(
     },
     connect: () => forPage(connect()),
     adminLogins,
-    rootFix: `Let it get the Secret ${adminSecretName(ensemble)} with the operator's password`,
+    rootFix: `Grant it access to the operator's password in Secret ${adminSecretName(ensemble)}`,
   });
 }
 
-/** Gives the failure of a command the code that tells the page whether to ask again. */
+/** Converts an `EnsembleError` to a `ConsoleError`, whose code tells the page whether to retry. */
 export async function forPage<Result>(work: Promise<Result>): Promise<Result> {
   const result = await attempt(work);
   if (!(result instanceof EnsembleError)) return result;

@@ -1,6 +1,6 @@
 /**
- * The gate of the chart's console. The API server says who a token proves, and what they may do. A
- * caller who may not get an Ensemble has the same answer whether or not it exists.
+ * Delegates authentication and authorization for the chart's console to the API server. A caller
+ * who may not get an Ensemble receives the same response whether or not it exists.
  */
 import { EnsembleError, type Clock } from "../../base/index.ts";
 import { nameOf, type KubeObject } from "../../kube/index.ts";
@@ -19,11 +19,11 @@ import { TimedCache } from "./timed-cache.ts";
 import { insideCluster } from "./ways.ts";
 
 export interface ClusterGateOptions {
-  /** With the rights of the console's ServiceAccount. */
+  /** With the permissions of the console's ServiceAccount. */
   readonly cluster: Cluster;
   /** Empty for all. */
   readonly namespaces: readonly string[];
-  /** The rights that nobody has here. */
+  /** The permissions that are disabled for all users. */
   readonly lacks: Caller["lacks"];
   readonly clock: Clock;
 }
@@ -59,7 +59,7 @@ export class ClusterGate implements Gate {
   async admit(token: string, key: string | null): Promise<Admission> {
     const { cluster, clock } = this.#options;
     const user = await this.#identify(token);
-    if (key === null) throw new ConsoleError("notFound", "The address names no ensemble");
+    if (key === null) throw new ConsoleError("notFound", "The URL does not specify an ensemble");
     const { namespace = "", name } = nameOf(key);
     const lacks = await findLacks(user.may, { namespace, name });
     if (lacks.look !== undefined) throw new ConsoleError("notAllowed", lacks.look);
@@ -68,7 +68,7 @@ export class ClusterGate implements Gate {
     return {
       caller: { name: user.name, lacks: { ...lacks, ...this.#options.lacks } },
       ensemble: this.#contexts.get(key)?.ensemble ?? this.#addEnsemble(key, target, read),
-      // Backups are read and made with the caller's token, so the console needs no right for them.
+      // Backups use the caller's token, so the console needs no permission for them.
       findBackups: async () => {
         const own = await this.#clusters.get(token, async () => cluster.as(token));
         return forPage(findBackups({ ...target, cluster: own.in(namespace) }, user.may, clock));
@@ -103,9 +103,9 @@ export class ClusterGate implements Gate {
     return this.#users.get(token, async () => {
       const user = await forPage(findUser(cluster, token));
       if (user === null) {
-        throw new ConsoleError("notLoggedIn", "Kubernetes does not accept this token");
+        throw new ConsoleError("notLoggedIn", "Kubernetes rejected this token");
       }
-      // The answers are forgotten together with the user.
+      // Cached access reviews expire with the cached user.
       const answers = new TimedCache<boolean>(this.#options.clock);
       const ask = rightsOf(cluster, user);
       const may: May = (action) => answers.get(JSON.stringify(action), () => forPage(ask(action)));

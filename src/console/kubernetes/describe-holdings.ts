@@ -16,7 +16,7 @@ export function describeHoldings(
 ): Holdings {
   const status: ScheduleStatus = schedule === undefined ? {} : readBackupStatus(schedule);
   const { phase = "Starting", from, to = "", gaps = 0, lastVerifiedTime } = status;
-  const message = status.conditions?.[0]?.message ?? "No operator has seen it yet";
+  const message = status.conditions?.[0]?.message ?? "Not yet reconciled by an operator";
   const complete = backups.map(readBackupStatus).filter((backup) => backup.phase === "Complete");
   // A restore begins another archive.
   const archive = status.archive ?? ensemble?.ensembleUid;
@@ -39,11 +39,11 @@ export function describeHoldings(
     bases,
     behindMs: schedule === undefined ? noSchedule : behindMs,
     verifiedMs: schedule === undefined ? noSchedule : verifiedMs,
-    warnings: gaps === 0 ? [] : [`The archive has gaps (${gaps}): some moments are missing.`],
+    warnings: gaps === 0 ? [] : [`The recovery window has gaps (${gaps}).`],
   };
 }
 
-/** Without a known end, only the first moment is certain. */
+/** If the end is unknown, only the start is known to be restorable. */
 function rangeOf(from: string, toMs: number): Holdings["ranges"][number] {
   const fromMs = Date.parse(from);
   return { fromMs, toMs: Number.isNaN(toMs) ? fromMs : toMs };

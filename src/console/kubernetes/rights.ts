@@ -11,7 +11,7 @@ export interface User {
   readonly extra?: object;
 }
 
-/** A question of `kubectl auth can-i`. Without a namespace or a name, it is about all. */
+/** An access check, as in `kubectl auth can-i`. An omitted namespace or name means all. */
 export interface Action {
   readonly verb: string;
   readonly type: ResourceType;
@@ -27,7 +27,7 @@ const SELF_REVIEW = reviewType("authentication", "SelfSubjectReview");
 const ACCESS_REVIEW = reviewType("authorization", "SubjectAccessReview");
 const SELF_ACCESS_REVIEW = reviewType("authorization", "SelfSubjectAccessReview");
 
-/** Returns null for a token that proves nobody. */
+/** Returns null for an invalid token. */
 export async function findUser(cluster: Cluster, token: string): Promise<User | null> {
   if (!/^[!-~]+$/u.test(token)) return null;
   const status = await cluster.review(TOKEN_REVIEW, { token });
@@ -39,7 +39,7 @@ export async function findOwnUser(cluster: Cluster): Promise<User> {
   return ((await cluster.review(SELF_REVIEW)) as { userInfo: User }).userInfo;
 }
 
-/** @param user - absent for the one who asks. */
+/** @param user - omit it to check the current user. */
 export function rightsOf(cluster: Cluster, user?: User): May {
   const { username, uid, groups, extra } = user ?? {};
   return async ({ type: { group, plural }, ...action }) => {
@@ -55,10 +55,10 @@ export async function findRefusal(may: May, action: Action): Promise<string | nu
   if (await may(action)) return null;
   const { verb, type, subresource, namespace = "" } = action;
   const resource = subresource === undefined ? type.plural : `${type.plural}/${subresource}`;
-  return `You lack the right to ${verb} ${resource} in the namespace ${namespace}`;
+  return `You lack permission to ${verb} ${resource} in the namespace ${namespace}`;
 }
 
-/** Returns the reason for each missing right. A right counts only with those before it. */
+/** Returns the reason for each missing permission. Each level requires the lower ones. */
 export async function findLacks(
   may: May,
   place: { readonly namespace: string; readonly name: string },

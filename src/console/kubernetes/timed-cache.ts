@@ -1,7 +1,7 @@
-/** Remembers the answers of the API server for a short time, so that calls can share them. */
+/** Caches API server responses briefly, so that calls can share them. */
 import type { Clock } from "../../base/index.ts";
 
-/** A right that is taken away still counts for this time. */
+/** A revoked permission stays in effect for up to this long. */
 const KEEP_MS = 3000;
 const ENTRIES_MAX = 10_000;
 
@@ -16,7 +16,7 @@ export class TimedCache<Value> {
     this.#keepMs = keepMs;
   }
 
-  /** Returns the recent answer, or asks for a new one. A failure is an answer too. */
+  /** Returns the cached result, or loads a new one. Failures are cached too. */
   get(key: string, ask: () => Promise<Value>): Promise<Value> {
     const nowMs = this.#clock.monotonicMs();
     for (const [oldest, { untilMs }] of this.#entries) {

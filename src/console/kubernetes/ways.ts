@@ -1,4 +1,4 @@
-/** The two ways from a console to the members of an Ensemble. */
+/** The two transports from a console to an Ensemble's members. */
 import { EnsembleError } from "../../base/index.ts";
 import type { Access } from "../../client/index.ts";
 import { attempt } from "../../kube/user/index.ts";
@@ -8,7 +8,7 @@ import type { ClusterEnsemble } from "../../operator/inspect/index.ts";
 import { ConsoleError } from "../console-error.ts";
 import type { Way } from "./cluster-context.ts";
 
-/** From the user's machine, with their rights and logins. */
+/** From the user's machine, with their permissions and credentials. */
 export function overForwardedPorts(first: ClusterEnsemble, access: Access): Way {
   const ports = new MemberPorts(first);
   return {
@@ -20,7 +20,7 @@ export function overForwardedPorts(first: ClusterEnsemble, access: Access): Way 
   };
 }
 
-/** From the chart's pod. It has no login, so the ACLs of nodes apply to it as to anybody. */
+/** From the chart's pod. It has no credentials, so ACLs treat it as an anonymous client. */
 export function insideCluster(read: Way["read"]): Way {
   return {
     access: { auth: [] },
@@ -40,7 +40,7 @@ export function insideCluster(read: Way["read"]): Way {
   };
 }
 
-/** No tunnel protects this way, so it has TLS wherever that is possible. */
+/** No tunnel protects these connections, so they use TLS wherever possible. */
 async function chooseTlsInside(target: ClusterEnsemble): Promise<Access["tls"]> {
   const { ensemble, cluster } = target;
   if (!dialsTls(ensemble)) return undefined;
@@ -51,8 +51,8 @@ async function chooseTlsInside(target: ClusterEnsemble): Promise<Access["tls"]> 
   if (rules.plaintext) return undefined;
   throw new ConsoleError(
     "notAllowed",
-    "The members demand a certificate, and this console has none. Let its ServiceAccount get " +
-      `the Secret ${memberTlsName(ensemble)}, or run ` +
+    "The members require a client certificate, but this console has none. " +
+      `Let its ServiceAccount get the Secret ${memberTlsName(ensemble)}, or run ` +
       `'kubectl ensemble console ${target.name} -n ${cluster.namespace} --local'`,
   );
 }

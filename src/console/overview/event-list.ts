@@ -2,9 +2,9 @@
 import type { EventView } from "../api/overview.ts";
 import type { Wording } from "./server-events.ts";
 
-/** The oldest event makes room for a new one. */
+/** Beyond this, the oldest event is evicted. */
 const EVENTS_MAX = 1000;
-/** Each member tells a change of the ensemble, at about the same time. */
+/** The deduplication window: all members report an ensemble-wide change at about the same time. */
 const SAME_WITHIN_MS = 2000;
 
 export class EventList {
@@ -16,7 +16,7 @@ export class EventList {
     return this.#events.length;
   }
 
-  /** @param source - the name of the member that tells the event; "" for the console. */
+  /** @param source - the name of the member that reports the event; "" for the console. */
   add(source: string, ms: number, [tone, text]: Wording): void {
     const isReported = this.#events.some((it) => {
       return it.text === text && it.source !== source && Math.abs(it.ms - ms) < SAME_WITHIN_MS;

@@ -1,4 +1,4 @@
-/** Finds the members that can take over the leadership, and hands it over. */
+/** Finds eligible targets for a leadership transfer, and performs it. */
 import { APACHE_CANNOT_HAND_OVER, postAdmin } from "../../admin/actions/index.ts";
 import { adminOf, type AdminAddress, type AskOptions } from "../../admin/index.ts";
 import { assertDefined } from "../../base/index.ts";
@@ -16,13 +16,13 @@ export function offerHandOver({
 }: StatusSnapshot): HandOverChoice | Unavailable {
   const { leader, members } = status;
   if (members.some(({ role }) => role === "standalone")) {
-    return { unknown: "A standalone server has nobody to hand over to" };
+    return { unknown: "A standalone server cannot transfer leadership" };
   }
-  if (leader === null) return { unknown: "No server is known to lead" };
+  if (leader === null) return { unknown: "There is no known leader" };
   const index = members.findIndex(({ id, role }) => id === leader && role === "leader");
   if (reportOf(probes[index])?.hasDetails !== true) return { unknown: APACHE_CANNOT_HAND_OVER };
   const blocker = pasts[index]?.blocker ?? null;
-  if (blocker !== null) return { unknown: `The leader cannot be asked, because ${blocker}` };
+  if (blocker !== null) return { unknown: `Cannot query the leader, because ${blocker}` };
   const targets = members.flatMap(({ id, votes, problem }) => {
     if (id === null || id === leader || !votes) return [];
     // The leader waits for a target that is behind.
@@ -45,17 +45,17 @@ export async function handOver(
     return postAdmin(context, admin, "transfer_leadership", { parameters });
   });
   const next = answer.leader_id;
-  const text = `${context.caller.name} has handed over from server ${leader} to ${next}`;
+  const text = `${context.caller.name} transferred leadership from server ${leader} to ${next}`;
   poller.events.add("", context.ensemble.options.clock.wallMs(), ["plain", text]);
   return { leader: next };
 }
 
-/** @throws ConsoleError if the server cannot hand over, or does not lead any more. */
+/** @throws ConsoleError if the server cannot transfer leadership, or does not lead any more. */
 function findAdmin(snapshot: StatusSnapshot, leader: number, options: AskOptions): AdminAddress {
   const offer = offerHandOver(snapshot);
   if ("unknown" in offer) throw new ConsoleError("conflict", offer.unknown);
   if (offer.leader !== leader) {
-    throw new ConsoleError("conflict", `Server ${offer.leader} leads now, not server ${leader}`);
+    throw new ConsoleError("conflict", `The leader is now server ${offer.leader}, not ${leader}`);
   }
   const probe = snapshot.probes.find(({ member }) => member.id === leader);
   const report = reportOf(probe);

@@ -1,6 +1,6 @@
 /**
- * Collects the past of one member. An Ensemble server tells it through its admin port. Of any
- * other, the console compares the counters of two looks.
+ * Collects one member's metric and event history. An Ensemble server reports it on its admin port.
+ * For any other, the console derives it from the counters of consecutive polls.
  */
 import { askOwnAdmin } from "../../admin/index.ts";
 import type { AskOptions, AdminName, AdminAnswer } from "../../admin/index.ts";
@@ -11,13 +11,13 @@ import type { EventList } from "./event-list.ts";
 import { MemberSamples, PAST_SECONDS } from "./member-samples.ts";
 import { wordEvent } from "./server-events.ts";
 
-const APACHE = "Apache ZooKeeper keeps no past";
+const APACHE = "Apache ZooKeeper keeps no history";
 
-/** An admin port that drops packets would slow every look. */
+/** An admin port that drops packets would slow every poll. */
 const RETRY_MS = 10_000;
-/** Looks that are further apart leave a gap. */
+/** Polls that are further apart leave a gap. */
 const LOOKS_APART_MS_MAX = 6000;
-/** A smaller difference between two clocks may be the time that an answer took. */
+/** A smaller clock difference may just be response latency. */
 const SKEW_MS_MIN = 3000;
 
 type Ask = <Name extends AdminName>(
@@ -27,7 +27,7 @@ type Ask = <Name extends AdminName>(
 
 export class MemberPast {
   readonly samples = new MemberSamples();
-  /** Why the member does not tell its past; null if it does, or does not answer. */
+  /** Why the member does not report its history; null if it does, or is unreachable. */
   blocker: string | null = null;
   readonly #clock: Clock;
   readonly #events: EventList;
@@ -41,14 +41,14 @@ export class MemberPast {
     this.#events = events;
   }
 
-  /** Returns whether the member has reported its own past. */
+  /** Returns whether the member reported its own history. */
   async update(probe: Probe, options: AskOptions): Promise<boolean> {
     const [report, atMs] = [reportOf(probe), this.#clock.wallMs()];
     this.samples.forgetBefore(atMs / 1000 - PAST_SECONDS - 10);
     const [before, { monitor }] = [this.#reading, probe];
     this.#reading = report && monitor ? { atMs, report, monitor } : undefined;
     if (report === undefined) {
-      // The admin port of a stopped server has no fault of its own.
+      // Do not blame the admin port when the whole server is down.
       if (this.blocker !== APACHE) this.blocker = null;
       this.#retryAtMs = -Infinity;
       return false;
@@ -79,7 +79,7 @@ export class MemberPast {
       const wording = wordEvent(event, id);
       if (wording !== null) this.#events.add(name, event.time_ms + skewMs, wording);
     }
-    // The newest seconds of the last answer may have been empty still.
+    // The newest seconds of the last response may have been empty still.
     const seconds = Math.ceil(Math.abs(nowMs - this.#sampledAtMs) / 1000) + 3;
     const lists = await ask("samples", { seconds: String(Math.min(PAST_SECONDS, seconds)) });
     if (lists === null) return true;
@@ -96,7 +96,7 @@ export class MemberPast {
     return true;
   }
 
-  /** ZooKeeper's percentiles cover its whole life, so the write time is a mean here. */
+  /** ZooKeeper's percentiles cover its whole uptime, so write latency is a mean here. */
   #compare(before: Reading, after: Reading): void {
     if (after.atMs - before.atMs > LOOKS_APART_MS_MAX) return;
     const meanOf = (name: string): number | null => {

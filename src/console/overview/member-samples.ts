@@ -1,4 +1,4 @@
-/** The last 15 minutes of one member's figures, by the console's clock. No I/O. */
+/** The last 15 minutes of one member's metrics, by the console's clock. No I/O. */
 import type { Figure, Line } from "../api/overview.ts";
 
 export const PAST_SECONDS = 900;
@@ -54,7 +54,7 @@ export class MemberSamples {
 }
 
 /**
- * Returns the steps that cover the known past, up to 15 minutes. They begin at a multiple of
+ * Returns the steps that cover the history, up to 15 minutes. They begin at a multiple of
  * their length, so that a point keeps its value while the plot moves.
  */
 export function stepsFor(firstSecond: number, nowSecond: number): Steps {

@@ -1,4 +1,4 @@
-/** The functions that answer the calls of the page Overview. */
+/** The handlers for the calls of the Overview page. */
 import { numberOf } from "../../admin/index.ts";
 import type { Figure, MemberView, Plots, TreeSize, overviewCalls } from "../api/overview.ts";
 import type { Handlers } from "../handler.ts";
@@ -30,7 +30,6 @@ export const overviewHandlers: Handlers<typeof overviewCalls> = {
   handOver,
 };
 
-/** Turns a look at the ensemble into the members and the plots of the page. No I/O. */
 function describeMember(member: MemberStatus): MemberView {
   const { id, name, role, problem, detail, lag, syncMeanMs, clients, version } = member;
   const trouble =
@@ -50,7 +49,7 @@ function describePlots({ atMs, status, pasts }: StatusSnapshot): Plots {
   });
   const missing = [...Map.groupBy(sampled, ({ blocker }) => blocker)].map(([why, members]) => {
     const who = members.map(({ title }) => title).join(", ");
-    return { unknown: `${who}: plots and events only while this page is open, because ${why}.` };
+    return { unknown: `${who}: history is recorded only while this page is open, because ${why}.` };
   });
   return {
     fromMs: steps.from * 1000,
@@ -66,10 +65,7 @@ function describePlots({ atMs, status, pasts }: StatusSnapshot): Plots {
   };
 }
 
-/**
- * Takes the size of the tree from the answers that the page Overview has anyway.
- * The leader's figures are the newest, so they come first.
- */
+/** Reads the tree size from the last poll. Prefers the leader, whose metrics are the newest. */
 function describeSize({ status, probes }: StatusSnapshot): TreeSize | null {
   const serving = probes.filter((one) => one.member.isForeign !== true && reportOf(one)?.mode);
   const probe = serving.find(({ member }) => member.id === status.leader) ?? serving[0];

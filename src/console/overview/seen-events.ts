@@ -1,9 +1,9 @@
-/** Finds the events that show between two looks at an ensemble. No I/O. */
+/** Infers events from the differences between two polls. No I/O. */
 import { describeProblem } from "../../diagnose/index.ts";
 import type { MemberStatus, Problem, Status } from "../../diagnose/index.ts";
 import { wordMembers, type Wording } from "./server-events.ts";
 
-/** The problems of a member that gives no answer. */
+/** The problems of a member that gives no response. */
 const absences: ReadonlySet<Problem | null | undefined> = new Set<Problem>([
   "connectionRefused",
   "silent",
@@ -19,7 +19,7 @@ export function titleOf({ id, name }: Pick<MemberStatus, "id" | "name">): string
   return id === null ? name : `Server ${id}`;
 }
 
-/** @param tellers - the names of the members that have reported their own events in this look. */
+/** @param tellers - the names of the members that have reported their own events in this poll. */
 export function* compareProbes(
   before: Status,
   now: Status,
@@ -47,10 +47,10 @@ function* compareMember(was: MemberStatus, is: MemberStatus, tells: boolean): Ge
   if (absences.has(had) && !absences.has(has)) yield ["good", `${who} is back`];
   if (has && has !== had && !tells) yield ["bad", `${who}: ${describeProblem(has)}`];
   if (tells || is.role === null) return;
-  // A new epoch shows an election that has passed between the looks.
+  // A new epoch reveals an election between the polls.
   const isElected = is.role === "leader" && epochOf(was) !== epochOf(is);
   if (is.role === was.role && !isElected) return;
-  yield is.role === "leader" ? ["good", `${who} leads`] : ["plain", `${who} is ${is.role}`];
+  yield [is.role === "leader" ? "good" : "plain", `${who} is ${is.role}`];
 }
 
 function epochOf({ zxid }: MemberStatus): bigint {

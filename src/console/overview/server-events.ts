@@ -1,4 +1,4 @@
-/** Puts the events of the admin command `events` into words. No I/O. */
+/** Formats the events that the `events` admin command returns. No I/O. */
 import * as v from "valibot";
 import { formatCount, formatDuration } from "../../base/index.ts";
 import { describeProblem, problemOfCause } from "../../diagnose/index.ts";
@@ -9,7 +9,7 @@ export type Wording = readonly [tone: Tone, text: string];
 const ids = v.array(v.number());
 const keys = v.array(v.string());
 
-/** Servers of 0.1.0 do not tell it. */
+/** 0.1.0 servers omit this field. */
 const standstill = { stood_still: v.optional(v.boolean(), false) };
 
 const serverEvent = v.variant("kind", [
@@ -41,16 +41,16 @@ const serverEvent = v.variant("kind", [
 ]);
 
 const causes = new Map([
-  ["closed", "the connection has ended"],
-  ["silent", "it was silent for too long"],
+  ["closed", "connection closed"],
+  ["silent", "timed out"],
   ["overfull", "it reads too slowly"],
-  ["replaced", "it has connected again"],
+  ["replaced", "it reconnected"],
 ]);
 
 /**
  * Returns null for a kind that only a later version knows.
  *
- * @param id - the server that tells the event; null if it is standalone.
+ * @param id - the server that reports the event; null if it is standalone.
  */
 export function wordEvent(reported: unknown, id: number | null): Wording | null {
   const { success, output: event } = v.safeParse(serverEvent, reported);
@@ -58,39 +58,39 @@ export function wordEvent(reported: unknown, id: number | null): Wording | null 
   const who = id === null ? "The server" : `Server ${id}`;
   switch (event.kind) {
     case "started":
-      return ["plain", `${who} has started`];
+      return ["plain", `${who} started`];
     case "stood_still":
-      return ["bad", `${who} stood still for about ${formatDuration(event.ms)}`];
+      return ["bad", `${who} stalled for about ${formatDuration(event.ms)}`];
     case "looking":
-      if (event.hand_over) return ["plain", "The leadership is being handed over"];
+      if (event.hand_over) return ["plain", "Leadership transfer started"];
       return [
         "warn",
-        `${who} ${id === null ? "stops serving" : "begins an election"}${why(event, id)}`,
+        `${who} ${id === null ? "stopped serving" : "started an election"}${why(event, id)}`,
       ];
     case "serving":
-      if (id === null) return ["good", `${who} serves`];
-      if (event.role === "leader") return ["good", `${who} leads, in epoch ${event.epoch}`];
+      if (id === null) return ["good", `${who} is serving`];
+      if (event.role === "leader") return ["good", `${who} is leader in epoch ${event.epoch}`];
       return [
         "plain",
         `${who} ${event.role === "observer" ? "observes" : "follows"} server ${event.leader_id}`,
       ];
     case "learner_lost": {
       const cause = event.stood_still
-        ? `${who.toLowerCase()} itself stood still`
+        ? `${who.toLowerCase()} itself stalled`
         : (causes.get(event.cause) ?? event.cause);
-      return ["warn", `${who} has lost server ${event.learner_id}: ${cause}`];
+      return ["warn", `${who} lost server ${event.learner_id}: ${cause}`];
     }
     case "problem":
       return ["bad", `${who}: ${describeProblem(problemOfCause(event.code))}`];
     case "problem_over":
-      return ["good", `${who}: '${describeProblem(problemOfCause(event.code))}' is over`];
+      return ["good", `${who}: '${describeProblem(problemOfCause(event.code))}' resolved`];
     case "sessions_expired":
       return ["warn", `${countOf(event.count, "session")} expired`];
     case "slow_syncs":
-      return ["warn", `${who}: ${countOf(event.count, "slow sync")} of its log`];
+      return ["warn", `${who}: ${countOf(event.count, "slow fsync")}`];
     case "settings": {
       const waiting = event.awaiting_restart.map((key) => `${key} (after a restart)`);
-      const changed = [...event.applied, ...waiting].join(", ") || "none waits for a restart";
+      const changed = [...event.applied, ...waiting].join(", ") || "no restart pending";
       return ["plain", `${who} has new settings: ${changed}`];
     }
     case "members":
@@ -103,7 +103,7 @@ function why(
   event: v.InferOutput<typeof serverEvent> & { kind: "looking" },
   id: number | null,
 ): string {
-  if (event.stood_still) return ": it stood still itself";
+  if (event.stood_still) return ": it stalled";
   if (event.reason === "") return "";
   const reason = event.reason.charAt(0).toLowerCase() + event.reason.slice(1);
   const hasFollowed = id !== null && event.leader_id !== undefined && event.leader_id !== id;
@@ -112,7 +112,7 @@ function why(
 
 export function wordMembers(voters: readonly number[], observers: readonly number[]): Wording {
   const others = observers.length === 0 ? "" : `; observers ${observers.join(", ")}`;
-  return ["plain", `The members have changed: voters ${voters.join(", ")}${others}`];
+  return ["plain", `Membership changed: voters ${voters.join(", ")}${others}`];
 }
 
 function countOf(count: number, one: string): string {

@@ -1,6 +1,6 @@
 /**
- * Looks at an ensemble for all users of the page Overview. It has no timer: it asks the members
- * only when a page asks, and at most about once a second.
+ * Polls an ensemble for all users of the Overview page. It has no timer: it queries the members
+ * only on request, and at most about once a second.
  */
 import { setTimeout as delay } from "node:timers/promises";
 import type { Members } from "../../admin/index.ts";
@@ -10,7 +10,7 @@ import { EventList } from "./event-list.ts";
 import { MemberPast } from "./member-past.ts";
 import { compareProbes } from "./seen-events.ts";
 
-/** One look at all members. The lists have the order of `status.members`. */
+/** One poll of all members. The lists have the order of `status.members`. */
 export interface StatusSnapshot {
   readonly atMs: number;
   readonly status: Status;
@@ -19,9 +19,9 @@ export interface StatusSnapshot {
 }
 
 const FRESH_MS = 900;
-/** A member that has run into the time limit holds up later looks only so long. */
+/** The shorter timeout for polls after a member has timed out. */
 const PATIENCE_MS = 2000;
-/** The members of the last search serve while a new search takes longer than this. */
+/** If member discovery takes longer than this, the previous result is used. */
 const SEARCH_WAIT_MS = 100;
 
 export class StatusPoller {
@@ -47,8 +47,8 @@ export class StatusPoller {
   }
 
   /**
-   * Runs a change on the basis of a new look. Meanwhile all pages keep that look, because the
-   * moment without a leader in a planned hand-over is no outage.
+   * Runs a change based on a fresh poll. Meanwhile all pages keep that snapshot, so that the brief
+   * leaderless period of a leadership transfer does not show as an outage.
    */
   async change<Result>(work: (snapshot: StatusSnapshot) => Promise<Result>): Promise<Result> {
     this.#freshUntilMs = -Infinity;
@@ -89,7 +89,7 @@ export class StatusPoller {
     return (this.#last = { atMs, status, probes, pasts });
   }
 
-  /** A search waits for frozen servers too. */
+  /** Discovery can be slow, because it also waits for hung servers. */
   async #find(): Promise<Members> {
     this.#search ??= this.#options.target
       .find()

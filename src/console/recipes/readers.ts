@@ -6,7 +6,7 @@ import { unlessDenied, type NodeWatcher } from "../tree/node-watcher.ts";
 import type { Listings } from "../tree/listings.ts";
 
 const VALUE_BYTES_MAX = 16_384;
-/** Watches report what matters of a node that is no folder: its value, and its end. */
+/** Leaf nodes rarely need polling: watches report data changes and deletion. */
 const NODE_AGE_MS_MAX = 30_000;
 
 /** Returns a reader that sets no watches. */

@@ -1,4 +1,4 @@
-/** The functions that answer the calls of the page Locks and queues. */
+/** The handlers for the calls of the Locks and queues page. */
 import { recognize, type Shape } from "../../recipes/index.ts";
 import type { InputOf } from "../api/call.ts";
 import type { RecipeList, RecipeView, recipeCalls } from "../api/recipes.ts";

@@ -1,6 +1,6 @@
 /**
- * One search for recipes below a path. It goes level by level, and not into the recipes that it
- * finds. After each batch of requests it rests for as long as the batch took.
+ * A breadth-first search for recipes below a path. It does not descend into recipes. After each
+ * batch of requests it sleeps for as long as the batch took.
  */
 import { setTimeout as delay } from "node:timers/promises";
 import type { Clock } from "../../base/index.ts";

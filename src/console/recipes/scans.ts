@@ -3,12 +3,12 @@ import { hasCode, type EnsembleClient } from "../../client/index.ts";
 import type { EnsembleContext } from "../ensemble-context.ts";
 import { Scan } from "./scan.ts";
 
-/** A scan is repeated after so many times as long as it took, and not before the least pause. */
+/** The pause between scans is this multiple of the scan time, and at least `PAUSE_MS_MIN`. */
 const PAUSE_FACTOR = 10;
 const PAUSE_MS_MIN = 3000;
 /** A scan ends when no page has asked for it for this long. */
 const UNWANTED_MS = 5000;
-/** The scans that were asked for longest ago make room. */
+/** Beyond this, the least recently used scan is evicted. */
 const ROOTS_MAX = 20;
 
 interface Search {
@@ -22,7 +22,7 @@ interface Search {
 
 export class Scans {
   readonly #ensemble: EnsembleContext;
-  /** The one that was asked for last comes last. */
+  /** In LRU order, least recently used first. */
   readonly #byRoot = new Map<string, Search>();
 
   constructor(ensemble: EnsembleContext) {
@@ -52,7 +52,7 @@ export class Scans {
     try {
       await scan.run(client, this.#ensemble.options.clock, isWanted);
     } catch (error) {
-      // The folder of a lock comes and goes.
+      // A lock's parent znode may exist only while the lock is in use.
       if (isWanted() && !hasCode(error, "noNode")) search.failure = { error };
     }
     search.nextMs = this.#nowMs();

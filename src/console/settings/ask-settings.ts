@@ -1,4 +1,4 @@
-/** Gets one server's settings: from Ensemble's command `settings`, or the few that `conf` tells. */
+/** Gets one server's settings from Ensemble's `settings` command, or a subset from `conf`. */
 import { askEnsemble, type Server } from "../../admin/actions/index.ts";
 import { askAdmin, askWord, failure, parseConf, textsOf, warningsIn } from "../../admin/index.ts";
 import type { Answer } from "../../admin/index.ts";
@@ -42,10 +42,10 @@ async function askFew(server: Server, reason: string): Promise<Answer<ReportedSe
     if (findConfigKey(key) === null) return [];
     return [[key, { text: readValue(key, value), source: null }]];
   });
-  const fix = properties === null ? " Its admin port tells more: give --admin-port." : "";
+  const fix = properties === null ? " Pass --admin-port to see more." : "";
   const lack = server.isEnsemble
     ? `Most keys are unknown: ${reason}.`
-    : `ZooKeeper tells only some keys, and not where they are set.${fix}`;
+    : `ZooKeeper reports only some keys, and not where they are set.${fix}`;
   const reported = {
     values: new Map(values),
     warnings: seriousWarnings(warnings),
@@ -74,7 +74,7 @@ async function askProperties({ admin, options, isEnsemble }: Server) {
   return readReportedProperties(textsOf(answer.value));
 }
 
-/** Returns a value as it would stand in the file. ZooKeeper does not hide secrets. */
+/** Returns a value as written in the file. Redacts secrets, which ZooKeeper does not. */
 function readValue(key: string, value: string): string | null {
   if (/Port(ListenBacklog)?$/u.test(key) && value === "-1") return null;
   if (key === "peerType") return { 0: "participant", 1: "observer" }[value] ?? value;

@@ -8,7 +8,7 @@ export interface ReportedValue extends Pick<SettingValue, "text" | "next"> {
   readonly source: string | null;
 }
 
-/** The answers of one server. */
+/** The responses of one server. */
 export interface ReportedSettings {
   readonly server: string;
   readonly values: ReadonlyMap<string, ReportedValue>;
@@ -23,7 +23,7 @@ interface Warning extends Omit<SettingWarning, "servers"> {
   readonly key: string | null;
 }
 
-/** Keys whose values are each server's own. */
+/** Keys that are expected to differ between servers. */
 const OWN_KEY = /(Dir|File|Path|Port|Address|Host|\.location|\.file|^peerType)$/u;
 const NOT_SET: ReportedValue = { text: null, source: null };
 
@@ -61,7 +61,7 @@ function describeKey(row: ConfigKey): Pick<Setting, "doc" | "default" | "unit" |
   if (support === "used") {
     return { doc, default: preset, unit, takes: live ? "reload" : "restart" };
   }
-  const remark = support === "refused" ? "Ensemble refuses it" : "Ensemble ignores it";
+  const remark = support === "refused" ? "Ensemble rejects it" : "Ensemble ignores it";
   return { doc: `${doc} ${remark}: ${reason}.`, default: preset, unit, takes: "noEffect" };
 }
 
@@ -93,7 +93,7 @@ function compare(
   };
 }
 
-/** `conf` tells a default such as "2 ticks" in milliseconds. */
+/** `conf` reports a default such as "2 ticks" in milliseconds. */
 function defaultOf(row: ConfigKey, values: ReportedSettings["values"]): string | null {
   const ticks = /^(\d+) ticks$/u.exec(row.default ?? "")?.[1];
   if (ticks === undefined) return row.default;
@@ -116,7 +116,7 @@ function warningsOf({ server, values, warnings }: ReportedSettings): Warning[] {
   return [...unsafe, ...parsed];
 }
 
-/** The same mistake in the files of several servers then is one warning. */
+/** Strips the directory, so that the same warning from several servers is merged. */
 function withoutFolder(warning: string): string {
   return warning.replace(/^[^:]*\//u, "");
 }

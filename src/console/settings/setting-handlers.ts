@@ -1,4 +1,4 @@
-/** Answers the call of the page Settings. */
+/** Handles the call of the Settings page. */
 import { AnswerCache, gapsOf, reachServers } from "../../admin/actions/index.ts";
 import type { UnavailableServer } from "../../admin/actions/index.ts";
 import type { settingCalls } from "../api/settings.ts";
@@ -20,7 +20,7 @@ export const settingHandlers: Handlers<typeof settingCalls> = {
     const all: ReportedSettings[] = [];
     for (const [name, answer] of await Promise.all(asked)) {
       if (answer.ok) all.push(answer.value);
-      const lack = answer.ok ? answer.value.lack : `Settings are unknown: ${answer.message}.`;
+      const lack = answer.ok ? answer.value.lack : `Cannot read settings: ${answer.message}.`;
       if (lack !== null) lacks.push([name, lack]);
     }
     return { ...joinSettings(all), gaps: gapsOf(lacks) };

@@ -25,7 +25,7 @@ export async function deleteNodes(
     await client.sync(path);
     const { paths, plan } = await planDeletion(client, path, signal);
     if (plan.fingerprint !== fingerprint) {
-      const message = "Nothing was deleted: nodes have come or gone since they were counted";
+      const message = "Nothing was deleted: the subtree has changed since it was counted";
       throw new ConsoleError("conflict", message);
     }
     let deleted = 0;
@@ -34,7 +34,7 @@ export async function deleteNodes(
     } catch (error) {
       const known = explain(error);
       if (known === null) throw error;
-      const progress = `${formatCount(deleted)} of ${formatCount(paths.length)} nodes are deleted`;
+      const progress = `${formatCount(deleted)} of ${formatCount(paths.length)} nodes were deleted`;
       throw new ConsoleError(known.code, `${known.message}. ${progress}`);
     }
     return { deleted };
@@ -48,7 +48,7 @@ async function planDeletion(
   signal: AbortSignal,
 ): Promise<{ paths: string[]; plan: DeletionPlan }> {
   if (root === "/" || isPermanent(client.chroot + root)) {
-    throw new ConsoleError("badInput", `Cannot delete '${root}': the servers need it`);
+    throw new ConsoleError("badInput", `Cannot delete '${root}': it is a reserved path`);
   }
   const paths: string[] = [];
   let [ephemerals, sum] = [0, 0n];

@@ -18,7 +18,7 @@ export async function createNode(
   { ensemble, caller }: Context,
 ): Promise<{ path: string }> {
   const bytes = toBytes(value);
-  if (path === "/") throw new ConsoleError("conflict", "The root exists already");
+  if (path === "/") throw new ConsoleError("conflict", "The root already exists");
   return ensemble.changeAs(caller.name, async (client) => {
     const acl = isOpen ? openAcl : await readParentAcl(client, parentPath(path));
     const mode = isSequential ? "persistentSequential" : "persistent";
@@ -45,15 +45,14 @@ export async function setAcl(
   const { aversion } = await changeAsRead(read, context, (client) => {
     return client.setAcl(read.path, acl, read.version).catch((error: unknown) => {
       if (!(error instanceof ZkError) || error.code !== "invalidAcl") throw error;
-      const expected =
-        "expected schemes that they have turned on, each with an identity in its form";
-      throw new ConsoleError("badInput", `The servers refuse this ACL: ${expected}`);
+      const expected = "each entry needs an enabled scheme and a valid identity";
+      throw new ConsoleError("badInput", `Invalid ACL: ${expected}`);
     });
   });
   return { version: aversion };
 }
 
-/** Versions begin again when a node is deleted and created, so its creation is checked too. */
+/** Versions restart when a node is recreated, so its czxid is checked too. */
 function changeAsRead(
   { path, created, version }: { path: string; created: string; version: number },
   { ensemble, caller }: Context,
@@ -68,7 +67,7 @@ function changeAsRead(
     if (client.chroot + path === "/zookeeper/config") {
       throw new ConsoleError(
         "badInput",
-        "The servers write this node: use 'reconfig' in the shell",
+        "This node is managed by the servers: use 'reconfig' in the shell",
       );
     }
     await client.sync(path);
@@ -97,15 +96,15 @@ async function explainSize<Result>(writing: Promise<Result>, bytes: Buffer): Pro
 async function readParentAcl(client: EnsembleClient, parent: string): Promise<readonly Acl[]> {
   const { acl } = await client.getAcl(parent);
   if (!acl.some(({ id }) => id.scheme === "digest" && id.id.endsWith(":x"))) return acl;
-  const reason = "the servers show its passwords' hashes only to those who may administer it";
+  const reason = "reading its password hashes requires the admin permission";
   throw new ConsoleError("notAllowed", `Cannot copy the ACL of '${parent}': ${reason}`);
 }
 
 function toAcl({ scheme, id, perms }: AclEntry, index: number): Acl {
   const refuse = (problem: string): never => {
-    throw new ConsoleError("badInput", `Entry ${index + 1} of the ACL: ${problem}`);
+    throw new ConsoleError("badInput", `ACL entry ${index + 1}: ${problem}`);
   };
-  if (scheme === "auth") refuse("'auth' would stand for the console; name the identity itself");
+  if (scheme === "auth") refuse("'auth' would mean the console; specify the identity explicitly");
   if (scheme === "digest" && !/^[^:]*:[A-Za-z0-9+/]{27,}={0,2}$/u.test(id)) {
     refuse("expected user:hash, with the hash in Base64 and not the password");
   }

@@ -8,7 +8,7 @@ import { NodeWatcher, unlessDenied } from "./node-watcher.ts";
 import { toValue } from "./node-value.ts";
 
 const AGE_MS_MAX = 1000;
-const CLOSED = { unknown: "The node's ACL does not let the console read it" };
+const CLOSED = { unknown: "The node's ACL denies the console read access" };
 
 export function followNode(
   { path }: { readonly path: string },
@@ -52,7 +52,7 @@ function describeStat(stat: Stat): Omit<NodeView, "path" | "value" | "acl" | "ac
   };
 }
 
-/** Hashes of passwords count as values. Without that right it is `user:x`, as from a server. */
+/** Password hashes need the `read` permission. Without it they are masked as `user:x`. */
 function describeAcl(acl: readonly Acl[], lacksRead: string | undefined): AclEntry[] {
   return acl.map(({ perms, id: { scheme, id } }) => ({
     scheme,

@@ -8,7 +8,7 @@ import { Listings } from "./listings.ts";
 import { previewOf } from "./node-value.ts";
 import { Unfolded, type Place } from "./unfolded.ts";
 
-/** How late a change of the children may show: of an open node, and of any other. */
+/** How stale the children may be: of an expanded node, and of any other. */
 const OPEN_AGE_MS_MAX = 1000;
 const ROW_AGE_MS_MAX = 5000;
 const PREVIEW_BYTES_MAX = 4096;
@@ -42,11 +42,11 @@ async function readRow(watcher: NodeWatcher, place: Place, showsValue: boolean):
   const stat = await watcher.stat(place.path, ROW_AGE_MS_MAX);
   const empty = { ...place, children: 0, bytes: 0, isEphemeral: false, preview: null };
   if (stat === null) return { ...empty, problem: "deleted" };
-  if (stat instanceof ZkError) return { ...empty, problem: "closed by its ACL" };
+  if (stat instanceof ZkError) return { ...empty, problem: "denied by ACL" };
   const { numChildren: children, dataLength: bytes, ephemeralOwner } = stat;
   const row = { ...empty, children, bytes, isEphemeral: ephemeralOwner !== 0n, problem: null };
   if (!showsValue || bytes === 0 || bytes > PREVIEW_BYTES_MAX) return row;
   const data = await watcher.data(place.path, stat);
   if (!(data instanceof ZkError)) return { ...row, preview: previewOf(data.bytes) };
-  return { ...row, problem: data.code === "noNode" ? "deleted" : "closed by its ACL" };
+  return { ...row, problem: data.code === "noNode" ? "deleted" : "denied by ACL" };
 }

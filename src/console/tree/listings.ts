@@ -6,11 +6,11 @@ import type { EnsembleClient } from "../../client/index.ts";
 import type { Stat } from "../../wire/index.ts";
 import type { EnsembleContext } from "../ensemble-context.ts";
 
-/** About 200 MB. The listings that were used longest ago make room. */
+/** About 200 MB. The least recently used listings are evicted. */
 const NAMES_MAX = 3_000_000;
-/** A listing is read again only after so many times as long as it took. */
+/** The pause before a listing is refreshed, as a multiple of its read time. */
 const PAUSE_FACTOR = 20;
-/** A longer listing is shown as it was, while the new one is being read. */
+/** A longer listing is served stale while it is refreshed. */
 const AWAITED_NAMES_MAX = 10_000;
 
 interface Listing {
@@ -23,7 +23,7 @@ interface Listing {
 
 export class Listings {
   readonly #ensemble: EnsembleContext;
-  /** The one that was used last comes last. */
+  /** In LRU order, least recently used first. */
   readonly #known = new Map<string, Listing>();
   readonly #reading = new Map<string, Promise<Listing>>();
 

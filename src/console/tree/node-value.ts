@@ -21,11 +21,11 @@ export function toBytes({ encoding, content }: Value): Buffer {
   const packed = content.replace(/\s/gu, "");
   const bytes = Buffer.from(packed, "base64");
   if (bytes.toString("base64") === packed) return bytes;
-  const expected = "letters, digits, + and /, filled up with = to a multiple of four";
+  const expected = "letters, digits, + and /, padded with = to a multiple of four";
   throw new ConsoleError("badInput", `The value is not Base64: expected ${expected}`);
 }
 
-/** Returns one short line of a value, from the character `from` on; null if it is no text. */
+/** Returns one short line of a value, from the character `from` on; null if it is not text. */
 export function previewOf(bytes: Buffer, from = 0): string | null {
   const part = textOf(bytes)?.slice(from, from + PREVIEW_LENGTH_MAX);
   return part?.replace(/\s+/gu, " ").toWellFormed() ?? null;

@@ -1,4 +1,4 @@
-/** Searches the names, or the names and values, of a subtree. Case does not count. */
+/** Searches the names, or the names and values, of a subtree. Case-insensitive. */
 import { scanSubtree, type ScannedNode } from "../../recipes/index.ts";
 import { baseName } from "../../wire/index.ts";
 import type { SearchStep } from "../api/tree.ts";

@@ -1,4 +1,4 @@
-/** The functions that answer the calls of the page Tree. */
+/** The handlers for the calls of the Tree page. */
 import type { treeCalls } from "../api/tree.ts";
 import type { Handlers } from "../handler.ts";
 import { deleteNodes, previewDeletion } from "./delete-nodes.ts";

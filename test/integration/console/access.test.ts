@@ -98,7 +98,7 @@ test("a save is refused for a node that was replaced, although the version is th
 
 test("the servers' own nodes are neither deleted nor edited", async () => {
   await expect(editor.call("previewDeletion", { path: "/zookeeper" })).rejects.toThrow(
-    "servers need",
+    "reserved path",
   );
   const value = { encoding: "text", content: "" } as const;
   const edit = { path: "/zookeeper/config", created: "0x0", version: 0, value };
@@ -160,7 +160,7 @@ describeInBrowser("in the browser", () => {
     const page = await openPage({ origin: editor.origin, token: "" }, "/tree/app");
     await page.getByLabel("Token").fill(reader.token);
     await page.keyboard.press("Enter");
-    await expectText(page.getByRole("alert"), "not the token of the running console");
+    await expectText(page.getByRole("alert"), "Invalid token for this console");
     await expectAccessible(page);
     await page.getByLabel("Token").fill(editor.token);
     await page.keyboard.press("Enter");

@@ -194,11 +194,11 @@ describeInBrowser("backups", () => {
     await button(page, "Back up now…").click();
     await button(page, "Back up").click();
     await expect
-      .poll(() => region(page, "Full backups").getByRole("row").count(), { timeout: 45_000 })
+      .poll(() => region(page, "Base backups").getByRole("row").count(), { timeout: 45_000 })
       .toBe(3);
     await client.setData(`/mail/${HOSTILE}`, `${"x".repeat(299)}y`);
     await client.multi(boxes.map((path) => ({ type: "delete", path })));
-    await page.getByLabel("A backup").check();
+    await page.getByLabel("A base backup").check();
     await page.getByLabel("Everything").check();
     await page.getByLabel("Also overwrite").check();
     await button(page, "Compare").click();
@@ -210,8 +210,8 @@ describeInBrowser("backups", () => {
     await expectText(region(page, "Restore"), "Restored /: 8 created, 1 changed");
     expect(await read(`/mail/${HOSTILE}`)).toBe("x".repeat(300));
 
-    await expect(site.call("compareImport", latest("/zookeeper"))).rejects.toThrow("belongs to");
-    await page.getByLabel("A time").check();
+    await expect(site.call("compareImport", latest("/zookeeper"))).rejects.toThrow("reserved path");
+    await page.getByLabel("A point in time").check();
     await page.getByLabel("Time", { exact: true }).fill("2001-02-03T04:05:06");
     await button(page, "Compare").click();
     await expectText(page.getByRole("alert"), "The archive begins at");

@@ -253,12 +253,12 @@ describeInBrowser("clients and settings", () => {
       page.getByRole("row").filter({ has: page.getByText(name, { exact: true }) });
     await expectText(
       key("syncLimit"),
-      /awaits a restart.*4 ticks, after a restart 7 ticks\s+Server 1/su,
+      /restart pending.*4 ticks, after a restart 7 ticks\s+Server 1/su,
     );
     await expectText(page.getByRole("row").nth(1), /^forceSync.*Server 2: A power failure loses/su);
     await expectText(key("forceSync"), `Server 2 · zoo.cfg:${lines.indexOf("forceSync=no") + 1}`);
     await expectText(key("maxClientCnxns"), /servers differ.*300.*200.*Servers 2, 3.*a reload/su);
-    await expectText(key("ssl.keyStore.password"), "set, but secret");
+    await expectText(key("ssl.keyStore.password"), "set (redacted)");
     await expectText(page.getByRole("main"), "snapCont: unknown key is ignored; did you mean");
     await expectAccessible(page);
     await takePicture(page, "settings");

@@ -94,7 +94,7 @@ describeInBrowser("locks and queues", () => {
 
     for (const [name, text] of Object.entries({
       "migration-42": /Run once\s+Succeeded/u,
-      invoices: /Lock\s+Held by billing-1 2 waiting\s+asked /u,
+      invoices: /Lock\s+Held by billing-1 2 waiting\s+requested /u,
       scheduler: /Election\s+Led by scheduler-a 1 waiting/u,
       catalog: /Read-write lock\s+2 readers 2 waiting/u,
       exports: /Semaphore\s+Held by reports-1 1 waiting/u,

@@ -99,10 +99,10 @@ describeInBrowser("the overview", () => {
       expect(measured(first?.values)).toBeGreaterThanOrEqual(2);
     }
     const page = await openPage(site, "/");
-    await expectText(region(page, "State"), /Well\s+The ensemble is serving: 3 of 3 voters/u);
+    await expectText(region(page, "State"), /Healthy\s+The ensemble is serving: 3 of 3 voters/u);
     await expectText(
       row(page, await ensemble.whenLed()),
-      /leader\s+well\s+0\s+[\d.]+ m?s\s+1\s+3\./u,
+      /leader\s+healthy\s+0\s+[\d.]+ m?s\s+1\s+3\./u,
     );
     await expectText(page.getByRole("figure", { name: "Requests" }), /Server 1\s+[1-9]/u);
     for (const colorScheme of ["dark", "light"] as const) {
@@ -118,8 +118,8 @@ describeInBrowser("the overview", () => {
     const looker = await ConsoleProcess.start(ensemble.connectString(), "--no-values");
     onTestFinished(() => looker.stop());
     const page = await openPage(looker, "/");
-    const size = /^Nodes\s+8\s+Ephemeral\s+0\s+Paths and values\s+\d+ B\s+Memory for data\s+\d/u;
-    await expectText(region(page, "Size of the tree"), size);
+    const size = /^Nodes\s+8\s+Ephemeral\s+0\s+Data size\s+\d+ B\s+Data memory\s+\d/u;
+    await expectText(region(page, "Tree size"), size);
     await page.getByRole("link", { name: "Load" }).click();
     await expectText(region(page, "Paths"), /\/orders-2\s+[1-9]/u);
     await expectText(region(page, "Clients"), formatHex(clients[2]!.sessionId));
@@ -161,20 +161,20 @@ describeInBrowser("the overview", () => {
     const leader = await ensemble.whenLed();
     const [other, target] = (await ensemble.followers()) as [number, number];
     const page = await openPage(site, "/", { viewport: { width: 1280, height: 800 } });
-    await page.getByRole("button", { name: "Hand over…" }).click();
+    await page.getByRole("button", { name: "Transfer leadership…" }).click();
     await page.getByRole("radio", { name: `Server ${target}` }).check();
     await expectAccessible(page);
     expect(await ensemble.whenLed()).toBe(leader);
-    await page.getByRole("button", { name: `Hand over to server ${target}` }).click();
+    await page.getByRole("button", { name: `Transfer to server ${target}` }).click();
     await expectText(row(page, target), "leader");
     expect(await ensemble.whenLed()).toBe(target);
-    const moved = `ada has handed over from server ${leader} to ${target}`;
+    const moved = `ada transferred leadership from server ${leader} to ${target}`;
     await expectText(region(page, "Events"), moved);
-    await expectText(region(page, "State"), "Well");
+    await expectText(region(page, "State"), "Healthy");
     await takePicture(page, "overview");
     await expect(site.call("handOver", { leader, target: other })).rejects.toMatchObject({
       code: "conflict",
-      message: `Server ${target} leads now, not server ${leader}`,
+      message: `The leader is now server ${target}, not ${leader}`,
     });
     await expect(site.call("handOver", { leader: target, target: 9 })).rejects.toMatchObject({
       code: "notFound",
@@ -201,7 +201,7 @@ describeInBrowser("the overview", () => {
   test("a phone shows a killed leader, its return, and the end of all servers", async () => {
     const page = await openPage(site, "/", PHONE);
     const [state, events] = [region(page, "State"), region(page, "Events")];
-    await expectText(state, "Well");
+    await expectText(state, "Healthy");
     await page.getByRole("button", { name: "Show older events" }).click();
     const [killed, rest] = [await ensemble.whenLed(), await ensemble.followers()];
     await ensemble.kill(killed);
@@ -213,15 +213,15 @@ describeInBrowser("the overview", () => {
     await expectText(events, `Server ${killed}: not running`);
     await expectText(
       events,
-      new RegExp(`Server ${leader} begins an election: .*server ${killed}`, "u"),
+      new RegExp(`Server ${leader} started an election: .*server ${killed}`, "u"),
     );
-    await expectText(events, new RegExp(`Server ${leader} leads, in epoch [3-9]`, "u"));
+    await expectText(events, new RegExp(`Server ${leader} is leader in epoch [3-9]`, "u"));
     await expectAccessible(page);
 
     await ensemble.startServer(killed);
     await expectText(events, `Server ${killed} is back`);
     const starts = async () => {
-      return (await view()).events.filter(({ text }) => text === `Server ${killed} has started`);
+      return (await view()).events.filter(({ text }) => text === `Server ${killed} started`);
     };
     await expect.poll(starts, patient).toHaveLength(2);
     await ensemble.kill([killed, leader]);
@@ -236,7 +236,7 @@ describeInBrowser("the overview", () => {
     await expectAccessible(page);
 
     await site.stop();
-    await expectText(state, /Unknown\s+This page shows the state of/u);
+    await expectText(state, /Unknown\s+Last updated/u);
     await expectAccessible(page);
   });
 });

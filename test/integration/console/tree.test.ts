@@ -80,16 +80,16 @@ describeInBrowser("the tree", () => {
       '{\n  "id": 12345678901234567890,\n  "id": [\n    "a\\u{202e}, b",\n    {}\n  ]\n}';
     await expectText(shown, laidOut);
     await expectAccessible(page);
-    await page.getByLabel("Unpack gzip").uncheck();
+    await page.getByLabel("Decompress gzip").uncheck();
     await expectText(shown, /^000000 {2}1f 8b 08 /u);
-    await page.getByLabel("Unpack gzip").check();
+    await page.getByLabel("Decompress gzip").check();
 
     await client.setData(path, gzipSync(json).subarray(0, 30));
-    await expectText(value(page), "The gzip data is damaged");
+    await expectText(value(page), "The gzip data is corrupt");
     await client.setData(path, gzipSync(Buffer.alloc(50_000_000, "[")));
-    await expectText(value(page), /unpacks at most 4(\.0)? MB.*\[{1000}.*An export has the rest/su);
+    await expectText(value(page), /decompresses at most 4(\.0)? MB.*\[{1000}.*to see the rest/su);
     await client.setData(path, "[".repeat(2000) + "]".repeat(2000));
-    await expectText(shown, /^\[\n {2}\[\n.*An export has the rest/su);
+    await expectText(shown, /^\[\n {2}\[\n.*to see the rest/su);
     await client.setData(path, Buffer.from("gr\u00fcn\r\nblau\n", "latin1"));
     await expectText(value(page), /read as Latin-1\s+grün\\u\{d\}\nblau/u);
     await button(page, "Hex").click();
@@ -109,11 +109,11 @@ describeInBrowser("the tree", () => {
     ] as const) {
       await button(page, "Edit value").click();
       await page.getByLabel("New value").fill(`{"mode":"${mode}"`);
-      await expectText(value(page), "The value was JSON, and this is not");
+      await expectText(value(page), "The value is no longer valid JSON");
       await page.getByLabel("New value").fill(`{"mode":"${mode}"}`);
     }
     await button(first, "Save if still version 0").click();
-    await expectText(value(second), /meanwhile:.*\{\s+"mode": "first"\s+\}/su);
+    await expectText(value(second), /you were editing:.*\{\s+"mode": "first"\s+\}/su);
     await button(second, "Save if still version 0").click();
     await expectText(
       second.getByRole("alert"),
@@ -126,7 +126,7 @@ describeInBrowser("the tree", () => {
     // The text also survives a look at another node.
     await second.getByRole("treeitem", { name: "limits" }).click();
     await second.goBack();
-    await button(second, "Base my text on version 1").click();
+    await button(second, "Rebase my edit on version 1").click();
     await button(second, "Save if still version 1").click();
     await expectText(value(first), /version 2.*"second"/su);
 
@@ -206,8 +206,8 @@ describeInBrowser("the tree", () => {
     await button(page, "Add an entry").click();
     const entry = page.getByRole("group", { name: "Entry 2" });
     for (const [scheme, id, problem] of [
-      ["digest", "bob:secret", "Entry 2 of the ACL: expected user:hash"],
-      ["sasl", "kafka", "expected schemes that they have turned on"],
+      ["digest", "bob:secret", "ACL entry 2: expected user:hash"],
+      ["sasl", "kafka", "each entry needs an enabled scheme"],
     ] as const) {
       await entry.getByLabel("Scheme").fill(scheme);
       await entry.getByLabel("Identity").fill(id);

@@ -106,12 +106,12 @@ test("a server that stood still blames itself for the silence of the others", ()
   events.addRole({ ...role, role: "following", leader: 1n, serving: true });
   events.addRole({ ...role, role: "looking", serving: false, reason: "The leader is silent" });
   expect(texts(2)).toEqual([
-    "Server 3 has lost server 2: it was silent for too long",
-    "Server 3 stood still for about 40 s",
-    "Server 3 has lost server 2: server 3 itself stood still",
-    "Server 3 begins an election: it stood still itself",
+    "Server 3 lost server 2: timed out",
+    "Server 3 stalled for about 40 s",
+    "Server 3 lost server 2: server 3 itself stalled",
+    "Server 3 started an election: it stalled",
     "Server 3 follows server 1",
-    "Server 3 begins an election: the leader is silent (it followed server 1)",
+    "Server 3 started an election: the leader is silent (it followed server 1)",
   ]);
 });
 

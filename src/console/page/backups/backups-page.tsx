@@ -1,4 +1,4 @@
-/** The page Backups: what the archive holds, and a restore that compares before it acts. */
+/** The Backups page: what the archive holds, and a restore that compares before it acts. */
 import type { JSX } from "preact";
 import type { BackupsView } from "../../api/backups.ts";
 import { useSession } from "../kit/session.ts";
@@ -24,7 +24,7 @@ export function BackupsPage(): JSX.Element {
       )}
       {view && !isUnknown(view) && (
         <>
-          {failure && <p class="note warn">The figures below may be out of date.</p>}
+          {failure && <p class="note warn">The data below may be out of date.</p>}
           <Warnings of={view} />
           <div class="backup-columns">
             <div class="stack">
@@ -47,19 +47,17 @@ function Restore({ view }: { readonly view: BackupsView }): JSX.Element {
       <h2>Restore</h2>
       {unknown === null ? (
         <>
-          <p class="weak">
-            This writes nodes into the running ensemble. Sessions and ephemeral nodes stay.
-          </p>
+          <p class="weak">This is an online restore. Sessions and ephemeral nodes are preserved.</p>
           <RestoreSteps view={view} />
         </>
       ) : (
         <Grey value={{ unknown }} />
       )}
       <details class="backup-full" open={view.cannot.read !== null}>
-        <summary>When to replace all data instead</summary>
+        <summary>When to use a full restore instead</summary>
         <p>
-          Do that if the servers have lost their data or do not start, or if clients must never see
-          a half-restored tree. It stops the servers, and ends all sessions.
+          Use it if the servers have lost their data or do not start, or if clients must never see a
+          half-restored tree. It stops the servers, and ends all sessions.
         </p>
         <pre class="note">
           <Plain text={view.fullRestore} />
@@ -76,14 +74,14 @@ function NoArchive(): JSX.Element {
     <section class="card stack backup-none">
       <h2>This console has no archive</h2>
       <p>
-        An archive keeps every moment of the ensemble. With one, you can undo a deletion here, or
-        take a part of the tree back to any time. It also works with Apache ZooKeeper.
+        An archive enables point-in-time recovery: you can undo a deletion here, or restore a
+        subtree to any time. It also works with Apache ZooKeeper.
       </p>
-      <p>Keep an archiver running. It writes to a folder, or to s3://bucket/prefix:</p>
+      <p>Keep an archiver running. It writes to a directory, or to s3://bucket/prefix:</p>
       <pre class="note">ensemble backup archive /backups -s {servers}</pre>
-      <p>Then start a console with the same place:</p>
+      <p>Then start a console with the same location:</p>
       <pre class="note">ensemble console --archive /backups -s {servers}</pre>
-      <p class="weak">Without an archive, Export in the tree saves nodes as a file.</p>
+      <p class="weak">Without an archive, use Export on the Tree page.</p>
     </section>
   );
 }

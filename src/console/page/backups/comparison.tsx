@@ -38,20 +38,20 @@ export function ComparisonView({ of }: { readonly of: Comparison }): JSX.Element
         ))}
       </ul>
       <p class="weak">
-        Compared <Plain text={of.path} /> with the nodes of <Time ms={of.timeMs} /> ({of.zxid}).
-        {extra > 0 && ` This keeps ${countOf(extra, "node")} that only the servers have.`}
-        {unlisted > 0 && ` The list leaves out ${countOf(unlisted, "change")}.`}
+        Compared <Plain text={of.path} /> with its state at <Time ms={of.timeMs} /> ({of.zxid}).
+        {extra > 0 && ` This keeps ${countOf(extra, "node")} found only on the servers.`}
+        {unlisted > 0 && ` The list omits ${countOf(unlisted, "change")}.`}
       </p>
       {!of.isConsistent && (
-        <p class="note warn">Others wrote during the export, so its nodes are not of one moment.</p>
+        <p class="note warn">The export may be inconsistent due to concurrent writes.</p>
       )}
       {of.keptAcls > 0 && (
         <p class="note warn">
-          This does not open {countOf(of.keptAcls, "node")} that ensemble.acl.inherit protects.
+          This keeps the ACLs of {countOf(of.keptAcls, "node")} protected by ensemble.acl.inherit.
         </p>
       )}
       {changes.length === 0 ? (
-        <p class="note">There is nothing to do with these choices.</p>
+        <p class="note">No changes with these options.</p>
       ) : (
         <ul class="backup-changes" aria-label="Changes">
           {rows.map(({ type, path, before, after }) => (
@@ -93,12 +93,12 @@ function Side({ name, of }: { name: string; of: Excerpt | null }): JSX.Element |
   );
 }
 
-/** Asks for the number, as a deletion does: it cannot be typed without being read. */
+/** Makes the user type the count, as for a deletion, so that they must read it. */
 export function Consent({ job }: { readonly job: Import }): JSX.Element | null {
   if (job.affected === 0 || job.isWriting) return null;
   return (
     <label class="field">
-      This affects {countOf(job.affected, "node")}. Type that number to go on
+      This affects {countOf(job.affected, "node")}. Type that number to confirm
       <input inputMode="numeric" onInput={(event) => job.onTyped(event.currentTarget.value)} />
     </label>
   );

@@ -14,7 +14,7 @@ const KEEP_FILE_MS = 60_000;
 
 interface Props {
   readonly path: string;
-  /** A moment of a backup; null for the running servers. */
+  /** A recovery target; null for live data. */
   readonly when: When | null;
   readonly blockedBy?: string | null;
 }
@@ -56,7 +56,7 @@ export function ExportButton({ path, when, blockedBy }: Props): JSX.Element {
 
 function describe({ nodeCount, ephemeralCount, isConsistent }: Exported): string {
   const left = ephemeralCount === 0 ? "" : `, without ${formatCount(ephemeralCount)} ephemeral`;
-  const doubt = isConsistent ? "" : " Others kept writing, so they are not of one moment.";
+  const doubt = isConsistent ? "" : " Concurrent writes may have made the export inconsistent.";
   return `Exported ${countOf(nodeCount, "node")}${left}.${doubt}`;
 }
 

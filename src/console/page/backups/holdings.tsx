@@ -1,4 +1,4 @@
-/** Shows what the backups hold, and makes another one. */
+/** Shows the archive's contents, and takes base backups. */
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { formatBytes, formatCount, formatDuration, orDash } from "../../../base/index.ts";
@@ -22,7 +22,7 @@ export function Summary({ view }: { readonly view: BackupsView }): JSX.Element {
     <section class="card stack" aria-label="Archive">
       <h2>Archive</h2>
       <dl class="facts">
-        <dt>Moments</dt>
+        <dt>Recovery window</dt>
         <dd>
           {ranges.length === 0 && "None yet"}
           {older > 0 && <div class="weak">{countOf(older, "older range")}, and</div>}
@@ -41,13 +41,13 @@ export function Summary({ view }: { readonly view: BackupsView }): JSX.Element {
         </dd>
         <dt>State</dt>
         <dd>{isUnknown(behindMs) ? <Grey value={behindMs} /> : <Behind ms={behindMs} />}</dd>
-        <dt>Last drill</dt>
+        <dt>Last restore test</dt>
         <dd>
           {isUnknown(verifiedMs) && <Grey value={verifiedMs} />}
           {typeof verifiedMs === "number" && <Time ms={verifiedMs} ago />}
-          {verifiedMs === null && "Never restored as a test"}
+          {verifiedMs === null && "Never"}
         </dd>
-        <dt>Place</dt>
+        <dt>Location</dt>
         <dd class="mono">
           <Plain text={view.place} />
         </dd>
@@ -70,7 +70,7 @@ function Behind({ ms }: { readonly ms: number }): JSX.Element {
   if (ms < LATE_MS) return <span class="badge">{text}</span>;
   return (
     <>
-      <span class="badge warn">{text}</span> Newer changes are in no backup. Does an archiver run?
+      <span class="badge warn">{text}</span> Newer changes are not backed up. Check the archiver.
     </>
   );
 }
@@ -100,9 +100,9 @@ export function Bases({ view, onAdded }: { view: BackupsView; onAdded: () => voi
     onAdded();
   };
   return (
-    <section class="card stack" aria-label="Full backups">
+    <section class="card stack" aria-label="Base backups">
       <div class="row">
-        <h2 class="grow">Full backups</h2>
+        <h2 class="grow">Base backups</h2>
         <Button
           needs="edit"
           blockedBy={isRunning ? "A backup is running" : cannot.backUp}
@@ -118,13 +118,13 @@ export function Bases({ view, onAdded }: { view: BackupsView; onAdded: () => voi
           onSubmit={() => void backUp()}
           actions={<Button look="primary">Back up</Button>}
         >
-          <p>The leader sends all its data once, while it keeps serving. No node changes.</p>
+          <p>The leader sends a full snapshot while it keeps serving. No data is modified.</p>
         </Dialog>
       )}
       {isRunning && <Working step={step} />}
       {doneOf(step) === null && <p class="note good">The backup is complete.</p>}
       <Problem of={failure} />
-      {bases.length === 0 ? <p class="weak">There is none yet.</p> : <BaseTable bases={bases} />}
+      {bases.length === 0 ? <p class="weak">None yet.</p> : <BaseTable bases={bases} />}
     </section>
   );
 }

@@ -46,7 +46,7 @@ export function ImportDialog({
       title="Import a file"
       onClose={onClose}
       onSubmit={comparison ? job.write : job.compare}
-      // Cancel would be a false promise while the changes are written.
+      // Hide Cancel while writing, because an import cannot be cancelled.
       actions={outcome || job.isWriting ? undefined : action}
     >
       <fieldset class="stack" disabled={job.isWriting} hidden={outcome !== undefined}>
@@ -55,10 +55,10 @@ export function ImportDialog({
           <input type="file" onChange={(event) => choose(event.currentTarget.files?.[0])} />
         </label>
         <Options
-          label="Place"
+          label="Destination"
           value={to}
           options={[
-            [null, "To the path that it was exported from"],
+            [null, "To its original path"],
             [
               path,
               <>
@@ -90,7 +90,7 @@ function useUpload() {
     if (file === undefined) return;
     const { name, size } = file;
     if (size > FILE_MB_MAX * 1e6) {
-      fail(`'${name}' has more than ${FILE_MB_MAX} MB: use 'ensemble import' for it`);
+      fail(`'${name}' exceeds ${FILE_MB_MAX} MB: use 'ensemble import' instead`);
       return;
     }
     const reader = (reading.current = new FileReader());

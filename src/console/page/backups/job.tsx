@@ -1,4 +1,4 @@
-/** Shows how far a long call is. */
+/** Shows the progress of a long-running call. */
 import type { JSX } from "preact";
 import { formatCount } from "../../../base/index.ts";
 import type { Progress, Step } from "../../api/backups.ts";

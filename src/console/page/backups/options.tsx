@@ -38,7 +38,7 @@ export function ImportSettingsFields(props: {
   return (
     <div class="backup-options">
       <Options<ImportSettings["mode"]>
-        label="Nodes that exist"
+        label="Existing nodes"
         value={settings.mode}
         options={[
           ["missing", "Only create the missing nodes"],

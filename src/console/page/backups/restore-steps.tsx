@@ -29,7 +29,7 @@ export function RestoreSteps({ view }: { readonly view: BackupsView }): JSX.Elem
   }, [when, path, settings]);
   const job = useImport(order);
   const lacking =
-    (when === null && "Choose a moment first") || (path === "" && "Name a path first");
+    (when === null && "Choose a recovery target first") || (path === "" && "Enter a path first");
   const choose = (chosen: Moment, deleted?: string): void => {
     setMoment(chosen);
     if (deleted !== undefined) setPath(deleted);
@@ -93,7 +93,7 @@ function Step(props: {
 
 function What({ path, onChange }: { path: string; onChange: (path: string) => void }): JSX.Element {
   const [isTyping, setIsTyping] = useState(false);
-  // Every path begins with the root's.
+  // Every path starts with "/", so typing it must not select Everything.
   const isAll = path === "/" && !isTyping;
   return (
     <div class="row">
@@ -103,7 +103,7 @@ function What({ path, onChange }: { path: string; onChange: (path: string) => vo
         value={isAll}
         options={[
           [true, "Everything"],
-          [false, "A node and all below it"],
+          [false, "A subtree"],
         ]}
         onChange={(all) => {
           setIsTyping(false);

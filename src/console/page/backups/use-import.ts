@@ -1,4 +1,4 @@
-/** The state of an import or a restore: compare, confirm, write. Another order begins again. */
+/** The state of an import or restore: compare, confirm, write. A changed request resets it. */
 import { useLayoutEffect, useState } from "preact/hooks";
 import type { Step } from "../../api/backups.ts";
 import type { Comparison, Counts, ImportOrder } from "../../api/imports.ts";
@@ -42,7 +42,7 @@ export function useImport(order: ImportOrder | null): Import {
   const blockedBy =
     (writing.isRunning && "The changes are being written") ||
     (comparison === undefined && "Compare first") ||
-    (affected === 0 && "Nothing differs") ||
+    (affected === 0 && "No changes") ||
     (typed.replace(/\D/gu, "") !== String(affected) && "Type the number first") ||
     null;
   const compare = async (): Promise<void> => {
@@ -56,7 +56,7 @@ export function useImport(order: ImportOrder | null): Import {
   const write = async (): Promise<void> => {
     if (order === null || comparison === undefined || blockedBy !== null) return;
     const { path, zxid, fingerprint } = comparison;
-    // The newest moment may be another one by now.
+    // Pin the compared zxid, because the latest recovery point may have moved.
     const from: ImportOrder["from"] =
       order.from.kind === "file" ? order.from : { kind: "backup", when: { kind: "zxid", zxid } };
     setStep(undefined);

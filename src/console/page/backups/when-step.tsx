@@ -37,8 +37,8 @@ export function WhenStep(props: Props): JSX.Element {
         value={moment.way}
         options={[
           ["deletion", "Just before a deletion"],
-          ["time", "A time"],
-          ["base", "A backup"],
+          ["time", "A point in time"],
+          ["base", "A base backup"],
         ]}
         onChange={(way) => onChange({ way, when: first[way] })}
       />
@@ -60,7 +60,7 @@ function Deletions({ view: { cannot }, moment, onChange }: Props): JSX.Element {
     <>
       <div class="row">
         <label>
-          The largest of the archive's last
+          Largest deletions in the archive's last
           <select value={hours} onChange={(event) => setHours(Number(event.currentTarget.value))}>
             <option value={1}>hour</option>
             <option value={24}>day</option>
@@ -72,7 +72,7 @@ function Deletions({ view: { cannot }, moment, onChange }: Props): JSX.Element {
       {!found && !search.failure && <Working step={search.result} />}
       <Problem of={search.failure} />
       {found?.length === 0 && (
-        <p class="note">No client has deleted a persistent node in this time.</p>
+        <p class="note">No client has deleted a persistent node in this period.</p>
       )}
       {found && found.length > 0 && (
         <Options
@@ -121,7 +121,7 @@ function TimeChoice({ view: { ranges }, moment, onChange }: Props): JSX.Element 
         <input
           class="backup-slider"
           type="range"
-          aria-label="Moment"
+          aria-label="Recovery target"
           aria-valuetext={new Date(timeMs).toLocaleString()}
           {...{ min: fromMs, max: toMs, step: 1000, value: timeMs }}
           onInput={(event) => choose(Number(event.currentTarget.value))}
@@ -137,8 +137,8 @@ function TimeChoice({ view: { ranges }, moment, onChange }: Props): JSX.Element 
           <span class="weak">{Intl.DateTimeFormat().resolvedOptions().timeZone}</span>
         </label>
       </div>
-      {isMissing && timeMs < toMs && <p class="note warn">The archive does not have this time.</p>}
-      {timeMs >= toMs && when && <p class="weak">This is the newest moment of the archive.</p>}
+      {isMissing && timeMs < toMs && <p class="note warn">The archive does not cover this time.</p>}
+      {timeMs >= toMs && when && <p class="weak">This is the latest recovery point.</p>}
     </>
   );
 }

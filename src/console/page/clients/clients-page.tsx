@@ -1,4 +1,4 @@
-/** The page Clients: the sessions of all servers. The filter is a part of the address. */
+/** The Clients page: the sessions of all servers. The filter is a part of the address. */
 import type { JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { formatCount } from "../../../base/index.ts";
@@ -14,7 +14,7 @@ import { EndDialog } from "./end-dialog.tsx";
 import { SessionTable } from "./session-table.tsx";
 
 const EVERY_MS = 3000;
-/** Each filter makes all servers go through their sessions, so it waits for a pause in typing. */
+/** Debounce time: each filter makes all servers scan their sessions. */
 const TYPING_MS = 250;
 
 const orders: Readonly<Record<SessionOrder, string>> = {
@@ -31,7 +31,7 @@ export function ClientsPage({ route }: { readonly route: Route }): JSX.Element {
   const filter = route.query.get("filter") ?? "";
   const [typed, setTyped] = useTypedFilter(filter);
   const [sort, setSort] = useState<SessionOrder>("address");
-  // The pages before belong to one filter and one order.
+  // Pagination cursors are valid for one filter and sort order.
   const list = JSON.stringify([filter, sort]);
   const [turned, setTurned] = useState({ list, afters: [] as readonly string[] });
   const afters = turned.list === list ? turned.afters : [];
@@ -62,7 +62,7 @@ export function ClientsPage({ route }: { readonly route: Route }): JSX.Element {
     <section class="card stack clients" aria-labelledby="clients-summary">
       <div class="row">
         <h2 ref={summary} id="clients-summary" tabIndex={-1}>
-          {view ? summaryOf(view) : failure ? "Sessions" : "Asking the servers…"}
+          {view ? summaryOf(view) : failure ? "Sessions" : "Loading…"}
         </h2>
         <SearchField
           label="Address, session, identity or ephemeral path"
@@ -72,7 +72,7 @@ export function ClientsPage({ route }: { readonly route: Route }): JSX.Element {
         <SortField sort={sort} onSort={setSort} />
       </div>
       <Problem of={failure} />
-      {view && failure && <p class="weak">The list below is the last one that arrived.</p>}
+      {view && failure && <p class="weak">The list below may be out of date.</p>}
       {view && (
         <>
           <Notices view={view} onShowWatchers={showWatchers} />
@@ -146,7 +146,7 @@ function Notices(props: { view: ClientsView; onShowWatchers: () => void }): JSX.
       {unconnected > 0 && isComplete && (
         <p class="note">
           {have(unconnected)} no connection. Such a session keeps its ephemeral nodes and locks
-          until its timeout is over.
+          until it expires.
         </p>
       )}
     </>

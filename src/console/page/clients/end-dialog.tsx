@@ -1,4 +1,4 @@
-/** Names what a session's end destroys, and ends it. */
+/** Shows what ending a session deletes, and asks for confirmation. */
 import type { JSX } from "preact";
 import { Button } from "../kit/button.tsx";
 import { Dialog } from "../kit/dialog.tsx";

@@ -9,7 +9,7 @@ import type { Asked } from "../kit/use-call.ts";
 export function EphemeralList({ asked }: { asked: Asked<Result<"ephemerals">> }): JSX.Element {
   const { result, failure } = asked;
   if (failure !== undefined) return <Problem of={failure} />;
-  if (result === undefined) return <p class="weak">Asking for the ephemeral nodes…</p>;
+  if (result === undefined) return <p class="weak">Loading ephemeral nodes…</p>;
   if (isUnknown(result)) return <Grey value={result} />;
   const { count, nodes } = result;
   if (count === 0) return <p>The session has no ephemeral nodes.</p>;

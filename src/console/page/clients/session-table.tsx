@@ -132,7 +132,7 @@ function Row(props: { session: ListedSession } & Pick<Props, "view" | "onEnd">):
 function Address(props: { session: ListedSession; isComplete: boolean }): JSX.Element {
   const { address } = props.session;
   if (address === null && props.isComplete) return <span class="badge warn">no connection</span>;
-  if (address === null) return <span class="unknown">on no server that answers</span>;
+  if (address === null) return <span class="unknown">not on any reachable server</span>;
   return (
     <span class="mono">
       <Plain text={address} />

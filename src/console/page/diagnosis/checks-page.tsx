@@ -1,4 +1,4 @@
-/** The page Checks: the report of `doctor`. The checks run when it opens, and on request. */
+/** The Checks page: the report of `doctor`. The checks run when it opens, and on request. */
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { toDocsCommand } from "../../../base/index.ts";
@@ -41,7 +41,7 @@ export function ChecksPage(): JSX.Element {
             {countOf(errors, "error")}, {countOf(warnings, "warning")}
           </strong>{" "}
           {countOf(passed.length, "check")} passed
-          {open.length > 0 && `, ${open.length} not or only partly checked`}.{" "}
+          {open.length > 0 && `, ${open.length} skipped or incomplete`}.{" "}
           <span class="weak">{isRunning ? "Checking…" : <Time ms={view.atMs} />}</span>
         </p>
         <span class="end">
@@ -98,7 +98,7 @@ function NotChecked(props: { checks: readonly CheckView[]; command: string }): J
     <section class="card stack" aria-label="Not checked">
       <h2>Not checked</h2>
       <p class="weak">
-        The flags are those of <code class="plain">{props.command}</code>.
+        Flags below refer to <code class="plain">{props.command}</code>.
       </p>
       {[...causes.values()].map((group) => (
         <div class="part">

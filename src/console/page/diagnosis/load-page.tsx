@@ -1,4 +1,4 @@
-/** The page Load: the paths and the clients that make the load, as `top` shows them. */
+/** The Load page: the busiest paths and clients, as `top` shows them. */
 import type { ComponentChildren, JSX } from "preact";
 import { useState } from "preact/hooks";
 import { formatBytes, formatCount, formatErrors, orDash } from "../../../base/index.ts";
@@ -84,7 +84,7 @@ function RateTable<Row extends RatesView>(props: {
   return (
     <section class="card stack" aria-label={title}>
       <h2>{title}</h2>
-      {rows.length === 0 && <p class="weak">None was counted in the last second.</p>}
+      {rows.length === 0 && <p class="weak">No activity in the last second.</p>}
       <div class="wide" tabIndex={0} hidden={rows.length === 0}>
         <table class="load-table">
           <thead>

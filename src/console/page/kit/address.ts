@@ -18,7 +18,7 @@ export function hrefOf(page: string, path = "/", query: Record<string, string> =
   return `${BASE}/${page}${rest}${search === "" ? "" : `?${search}`}`;
 }
 
-/** Browsers ignore a page that changes its address as often as a key repeats. */
+/** Browsers throttle history updates that come at key-repeat rate. */
 const REPLACE_MS = 200;
 const NAVIGATED = "navigated";
 

@@ -1,4 +1,4 @@
-/** A button that stays reachable when it cannot be used, and then gives the reason. */
+/** A button that stays focusable when disabled, and shows the reason in a tooltip. */
 import type { ComponentChildren, JSX } from "preact";
 import { useId } from "preact/hooks";
 import type { Right } from "../../api/call.ts";

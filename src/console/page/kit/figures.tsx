@@ -1,7 +1,7 @@
-/** A row of figures, each with its name. */
+/** A row of labelled metrics. */
 import type { JSX } from "preact";
 
-/** A figure that is null is unknown. */
+/** Null means unknown. */
 type Figure = readonly [name: string, text: string | null];
 
 export function Figures({ of }: { readonly of: readonly Figure[] }): JSX.Element {
@@ -17,7 +17,7 @@ export function Figures({ of }: { readonly of: readonly Figure[] }): JSX.Element
   );
 }
 
-/** Formats a figure that may be unknown. */
+/** Formats a value that may be unknown. */
 export function orNull(value: number | null, format: (value: number) => string): string | null {
   return value === null ? null : format(value);
 }

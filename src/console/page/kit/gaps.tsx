@@ -1,4 +1,4 @@
-/** Shows in grey what servers do not tell, and names these servers. */
+/** Shows in grey which data is unavailable from which servers. */
 import type { JSX } from "preact";
 import type { UnavailableServers } from "../../api/call.ts";
 import { Plain } from "./text.tsx";

@@ -1,4 +1,4 @@
-/** Sends calls to the console, and reads their answers line by line. */
+/** Sends calls to the console, and reads their responses line by line. */
 import type { FailureCode, InputOf, Line } from "../../api/call.ts";
 import type { AllCalls, CallName } from "../../api/calls.ts";
 import { BASE } from "./address.ts";
@@ -14,10 +14,10 @@ export class Failure extends Error {
     this.code = code;
   }
 
-  /** Any other error is one of the network. */
+  /** Treats any other error as a network failure. */
   static of(error: unknown): Failure {
     if (error instanceof Failure) return error;
-    return new Failure("unreachable", "The console does not answer. Is it still running?");
+    return new Failure("unreachable", "Cannot reach the console. Is it still running?");
   }
 }
 

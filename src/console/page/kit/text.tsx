@@ -9,7 +9,7 @@ const MISLEADING = new RegExp(String.raw`([^\P{Cc}\t\n]|${HIDDEN_CHARACTER.sourc
 /** Beyond this number, such characters are still replaced, but get no element of their own. */
 const MARKS_MAX = 200;
 
-/** Shows text that others have written, such as a name or a value, so that it cannot mislead. */
+/** Shows untrusted text, such as a name or a value, with misleading characters escaped. */
 export function Plain({ text }: { readonly text: string }): JSX.Element {
   const parts = text.split(MISLEADING).map((part, at) => (at % 2 === 0 ? part : markOf(part)));
   const mark = (part: string, index: number) =>
@@ -36,7 +36,7 @@ export function Problem({ of }: { readonly of: Failure | undefined }): JSX.Eleme
   );
 }
 
-/** Shows a moment in the browser's time zone, or as the time that has passed since. */
+/** Shows a timestamp in the browser's time zone, or as a relative time. */
 export function Time({ ms, ago = false }: { readonly ms: number; ago?: boolean }): JSX.Element {
   const date = new Date(ms);
   const passedMs = Date.now() - ms;

@@ -16,7 +16,7 @@ const RETRY_MS = 1000;
 const passing: readonly Failure["code"][] = ["notServing", "unreachable", "notLoggedIn"];
 
 /**
- * Sends the call whenever its input changes, and again after a failure that may pass. A hidden tab
+ * Sends the call whenever its input changes, and again after a transient failure. A hidden tab
  * ends its streams, because a browser has only six connections to a host.
  *
  * @param input - null sends nothing.

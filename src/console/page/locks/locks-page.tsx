@@ -1,4 +1,4 @@
-/** The page Locks and queues. Its path is that of one recipe, or of a part of the tree to scan. */
+/** The Locks and queues page. Its path is that of one recipe, or of a part of the tree to scan. */
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { hrefOf, type Route } from "../kit/address.ts";

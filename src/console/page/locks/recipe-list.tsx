@@ -106,14 +106,14 @@ function Progress({ scan }: { readonly scan: ScanProgress }): JSX.Element {
     <>
       <p class="weak">
         {isDone
-          ? `Scanned ${nodes}. The scan repeats while you look.`
+          ? `Scanned ${nodes}. The scan repeats while this page is open.`
           : `Scanning… ${nodes} so far.`}
         {denied > 0 && ` ACLs hide ${countOf(denied, "node")} from it.`}
       </p>
       {skipped > 0 && (
         <p class="note warn">
-          The scan has left out {countOf(skipped, "node")} and all below them, to spare the servers.
-          Enter a path above to scan a smaller part.
+          The scan skipped {countOf(skipped, "subtree")} to limit server load. Enter a path above to
+          narrow it.
         </p>
       )}
     </>

@@ -1,4 +1,4 @@
-/** One recipe: who has the turn, and who waits in which order. */
+/** One recipe: its holders, and its waiters in order. */
 import type { JSX } from "preact";
 import { formatCount } from "../../../base/index.ts";
 import type { RecipeEntries, RecipeEntry, RecipeView } from "../../api/recipes.ts";
@@ -60,8 +60,8 @@ export function RecipePane({ recipe, onMove }: Props): JSX.Element {
         <Entries
           words={{
             heading: "Waiting",
-            empty: isQueue ? "No item waits" : "Nobody waits",
-            since: isQueue ? "added" : "asked",
+            empty: isQueue ? "No pending items" : "No waiters",
+            since: isQueue ? "added" : "requested",
           }}
           list={recipe.waiting}
           kind={kind}
@@ -87,7 +87,7 @@ function Entries({ words, list, kind, onMove }: EntriesProps): JSX.Element {
         {heading} {list.total > 1 && <span class="badge">{formatCount(list.total)}</span>}
       </h3>
       {list.entries.length === 0 ? (
-        <p class="weak">{list.total === 0 ? empty : "Reading the changed list…"}</p>
+        <p class="weak">{list.total === 0 ? empty : "Refreshing…"}</p>
       ) : (
         <ol class="recipe-rows">
           {list.entries.map((entry, at) => (

@@ -16,14 +16,14 @@ interface Wording {
   readonly hasWaiting: boolean;
 }
 
-/** A node records when its client asked. The servers do not record when its turn came. */
+/** A node's ctime is when the lock was requested. The acquisition time is not recorded. */
 const lock: Wording = {
   title: "Lock",
   active: "Holder",
   one: "Held by",
   counted: "holder",
   idle: "Free",
-  since: "asked",
+  since: "requested",
   hasWaiting: true,
 };
 
@@ -48,7 +48,7 @@ export const wordings: Readonly<Record<RecipeView["kind"], Wording>> = {
     active: "In progress",
     one: null,
     counted: "item",
-    idle: "Nobody works on an item",
+    idle: "No items in progress",
     since: "claimed",
     hasWaiting: true,
   },

@@ -14,7 +14,7 @@ export function EventSection({ view, onMore }: Props): JSX.Element {
     <section class="card stack" aria-label="Events">
       <h2>Events</h2>
       {view.events.length === 0 ? (
-        <p class="weak">No event so far.</p>
+        <p class="weak">No events yet.</p>
       ) : (
         <ol class="overview-events">
           {view.events.map(({ id, ms, tone, text }) => (

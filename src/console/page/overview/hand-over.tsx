@@ -26,7 +26,7 @@ export function HandOver({ offer, onDone }: Props): JSX.Element {
         blockedBy={isUnknown(offer) ? offer.unknown : null}
         onClick={() => setChoice(isUnknown(offer) ? null : offer)}
       >
-        Hand over…
+        Transfer leadership…
       </Button>
       {choice && <Confirmation choice={choice} onClose={close} />}
     </>
@@ -40,23 +40,23 @@ function Confirmation(props: { choice: HandOverChoice; onClose: () => void }): J
   const handOver = async (): Promise<void> => {
     const done = await run({ leader, target });
     if (done === undefined) return;
-    announce(`Server ${done.leader} leads now`);
+    announce(`Server ${done.leader} is now the leader`);
     props.onClose();
   };
   return (
     <Dialog
-      title="Hand over the leadership"
+      title="Transfer leadership"
       onClose={props.onClose}
       onSubmit={() => void handOver()}
       actions={
-        <Button look="primary" blockedBy={isRunning ? "Handing over" : null}>
-          Hand over to server {target}
+        <Button look="primary" blockedBy={isRunning ? "Transferring" : null}>
+          Transfer to server {target}
         </Button>
       }
     >
       <p>
-        Server {leader} stops leading, and follows. Requests wait for a moment. Sessions and watches
-        stay.
+        Server {leader} becomes a follower. Requests pause briefly. Sessions and watches are
+        preserved.
       </p>
       <fieldset class="overview-targets">
         <legend>New leader</legend>

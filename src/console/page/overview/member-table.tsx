@@ -1,4 +1,4 @@
-/** The members with their roles, figures and problems. On a phone, each row becomes a block. */
+/** The members with their roles, metrics and problems. On a phone, each row becomes a block. */
 import type { JSX } from "preact";
 import { formatCount, formatDuration } from "../../../base/index.ts";
 import type { MemberView, OverviewView } from "../../api/overview.ts";
@@ -6,14 +6,9 @@ import { Plain } from "../kit/text.tsx";
 import { Swatch } from "./swatch.tsx";
 
 const columns = [
-  ["lag", "Lag", "Transactions of the leader that the member lacks", formatCount],
-  [
-    "syncMs",
-    "Sync time",
-    "Mean time to write the log to the disk, since the start",
-    formatDuration,
-  ],
-  ["clients", "Clients", "Connections of clients", formatCount],
+  ["lag", "Lag", "Transactions behind the leader", formatCount],
+  ["syncMs", "Fsync time", "Mean log fsync time since startup", formatDuration],
+  ["clients", "Clients", "Client connections", formatCount],
 ] as const;
 
 export function MemberTable({ view }: { readonly view: OverviewView }): JSX.Element {
@@ -41,7 +36,7 @@ export function MemberTable({ view }: { readonly view: OverviewView }): JSX.Elem
       </table>
       {view.unknown.map((gap) => (
         <p class="unknown">
-          Not known: <Plain text={gap} />.
+          Unknown: <Plain text={gap} />.
         </p>
       ))}
     </>
@@ -50,6 +45,7 @@ export function MemberTable({ view }: { readonly view: OverviewView }): JSX.Elem
 
 function Row({ member, index }: { member: MemberView; index: number }): JSX.Element {
   const { id, name, title, role, problem, detail, version } = member;
+  const tone = problem === null ? "good" : "bad";
   const none = <span class="weak">–</span>;
   return (
     <tr class={role === null ? "overview-out" : undefined}>
@@ -64,7 +60,7 @@ function Row({ member, index }: { member: MemberView; index: number }): JSX.Elem
       </th>
       <td>{role === "leader" ? <span class="badge accent">leader</span> : (role ?? none)}</td>
       <td class="overview-problem">
-        <span class={`badge ${problem === null ? "good" : "bad"}`}>{problem ?? "well"}</span>{" "}
+        <span class={`badge ${tone}`}>{problem ?? "healthy"}</span>{" "}
         {detail !== null && (
           <span class="weak">
             <Plain text={detail} />

@@ -1,4 +1,4 @@
-/** The first page: is the ensemble well, what has happened, and what is to be done. */
+/** The Overview page: ensemble health, recent events and next steps. */
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import type { OverviewView } from "../../api/overview.ts";
@@ -12,11 +12,11 @@ import { SizeSection } from "./size-section.tsx";
 
 const EVENTS_AT_FIRST = 10;
 const EVENTS_MORE = 50;
-/** A look takes a few seconds at most, so a longer silence means that the network hangs. */
+/** A poll takes a few seconds at most, so a longer silence means that the network hangs. */
 const STALE_AFTER_MS = 15_000;
 
 const states = {
-  well: ["good", "Well"],
+  well: ["good", "Healthy"],
   degraded: ["warn", "Degraded"],
   down: ["bad", "Down"],
   unknown: ["", "Unknown"],
@@ -27,7 +27,7 @@ export function OverviewPage(): JSX.Element {
   const { result: view, failure, reload } = useCall("overview", { events }, { everyMs: 1000 });
   const isStale = useIsOld(view) || failure !== undefined;
   if (view === undefined) {
-    return failure ? <Problem of={failure} /> : <p class="card weak">Asking the servers…</p>;
+    return failure ? <Problem of={failure} /> : <p class="card weak">Loading…</p>;
   }
   const [tone, word] = states[isStale ? "unknown" : view.state];
   return (
@@ -38,7 +38,7 @@ export function OverviewPage(): JSX.Element {
           <strong class={`note ${tone}`}>{word}</strong>{" "}
           {isStale ? (
             <span>
-              This page shows the state of <Time ms={view.atMs} />.
+              Last updated <Time ms={view.atMs} />.
             </span>
           ) : (
             <span>The ensemble {view.reason}.</span>

@@ -1,4 +1,4 @@
-/** The plots of the last minutes. Below each, its figures stand as text. */
+/** Plots of the last minutes, each with its current values below it. */
 import type { JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { formatCount, formatDuration } from "../../../base/index.ts";
@@ -31,8 +31,8 @@ export function PlotSection(props: Props): JSX.Element {
       </div>
       <div class="overview-plots">
         <Plot {...props} figure="requests" title="Requests" remark="per second" />
-        <Plot {...props} figure="writeMs" title="Write time" remark={writes} />
-        <Plot {...props} figure="syncMs" title="Sync time" remark="mean" />
+        <Plot {...props} figure="writeMs" title="Write latency" remark={writes} />
+        <Plot {...props} figure="syncMs" title="Fsync time" remark="mean" />
         <Plot {...props} figure="outstanding" title="Outstanding" remark="requests" />
       </div>
       {missing.map(({ unknown }) => (
@@ -67,7 +67,7 @@ function Plot({ plots, members, figure, title, remark }: PlotProps): JSX.Element
     if (chart !== "failed") chart?.show(plots, lines);
   }, [chart, plots]);
   const isEmpty = lines.every(({ values }) => values.every((value) => value === null));
-  const empty = isEmpty ? "Nothing measured in this time" : null;
+  const empty = isEmpty ? "No data in this period" : null;
   const notice = chart === "failed" ? "Reload the page to see the plot" : empty;
   return (
     <figure aria-label={title}>

@@ -8,13 +8,13 @@ export function SizeSection({ size }: { readonly size: TreeSize | null }): JSX.E
   const { nodes = null, ephemerals = null, bytes = null, room = null } = size ?? {};
   const memory = room && `${formatBytes(room.usedBytes)} of ${formatBytes(room.maxBytes)}`;
   return (
-    <section class="card" aria-label="Size of the tree">
+    <section class="card" aria-label="Tree size">
       <Figures
         of={[
           ["Nodes", orNull(nodes, formatCount)],
           ["Ephemeral", orNull(ephemerals, formatCount)],
-          ["Paths and values", orNull(bytes, formatBytes)],
-          ...(memory === null ? [] : [["Memory for data", memory] as const]),
+          ["Data size", orNull(bytes, formatBytes)],
+          ...(memory === null ? [] : [["Data memory", memory] as const]),
         ]}
       />
     </section>

@@ -4,7 +4,7 @@ import type { Setting, SettingValue, SettingWarning } from "../../api/settings.t
 import { serversText } from "../kit/gaps.tsx";
 import { Plain } from "../kit/text.tsx";
 
-/** The servers that have answered. They are named only where some of them are meant. */
+/** The servers that responded. A row names servers only if it applies to a subset. */
 type All = readonly string[];
 
 const needs = { reload: "a reload", restart: "a restart", noEffect: "–" } as const;
@@ -19,7 +19,7 @@ export function SettingRow({ setting, all }: { setting: Setting; all: All }): JS
             <Plain text={key} />
           </strong>
           {setting.differs && <span class="badge warn">servers differ</span>}
-          {awaitsRestart(setting) && <span class="badge accent">awaits a restart</span>}
+          {awaitsRestart(setting) && <span class="badge accent">restart pending</span>}
         </div>
         <p class="weak">
           {doc.split("`").map((part, index) => (index % 2 === 0 ? part : <code>{part}</code>))}
@@ -31,7 +31,7 @@ export function SettingRow({ setting, all }: { setting: Setting; all: All }): JS
         ))}
       </td>
       <td class="setting-values" data-label="Value">
-        {values.length === 0 && <span class="unknown">No server tells it</span>}
+        {values.length === 0 && <span class="unknown">Not reported</span>}
         {values.map((value) => (
           <Value of={value} setting={setting} all={all} />
         ))}
@@ -39,7 +39,7 @@ export function SettingRow({ setting, all }: { setting: Setting; all: All }): JS
       <td class="weak" data-label="Default">
         {setting.default === null ? "none" : <Text text={setting.default} unit={setting.unit} />}
       </td>
-      <td class={takes === "reload" ? undefined : "weak"} data-label="A change needs">
+      <td class={takes === "reload" ? undefined : "weak"} data-label="Change requires">
         {needs[takes]}
       </td>
     </tr>
@@ -67,7 +67,7 @@ function Value(props: { of: SettingValue; setting: Setting; all: All }): JSX.Ele
       </>
     );
   };
-  // The folders of servers differ more often than the names of their files.
+  // Show only file names, because directories often differ between servers.
   const places = new Set(sources.map((source) => source.replace(/^.*[/\\]/u, "")));
   const where = [...(servers.length < props.all.length ? [serversText(servers)] : []), ...places];
   return (
@@ -84,7 +84,7 @@ function Value(props: { of: SettingValue; setting: Setting; all: All }): JSX.Ele
 }
 
 function Text({ text, unit }: { text: string; unit: string | null }): JSX.Element {
-  if (text === "***") return <span class="unknown">set, but secret</span>;
+  if (text === "***") return <span class="unknown">set (redacted)</span>;
   if (text === "") return <span class="weak">empty</span>;
   return (
     <>

@@ -1,4 +1,4 @@
-/** The page Settings: each key with its value on all servers, and its documentation. */
+/** The Settings page: each key with its value on all servers, and its documentation. */
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import type { Setting, SettingsView } from "../../api/settings.ts";
@@ -19,14 +19,12 @@ export function SettingsPage(): JSX.Element {
   return (
     <>
       <Problem of={failure} />
-      {view && failure && <p class="weak">The settings below are the last ones that arrived.</p>}
-      {view ? <Keys view={view} /> : !failure && <p class="card weak">Asking the servers…</p>}
+      {view && failure && <p class="weak">The settings below may be out of date.</p>}
+      {view ? <Keys view={view} /> : !failure && <p class="card weak">Loading…</p>}
       {view && view.risks.length > 0 && (
         <section class="card stack" aria-labelledby="safety-report">
           <h2 id="safety-report">Safety report</h2>
-          <p class="weak">
-            The servers leave these open. On a trusted network that may be intended.
-          </p>
+          <p class="weak">These risks may be acceptable on a trusted network.</p>
           <ul class="risk-list">
             {view.risks.map((risk) => (
               <li>
@@ -66,7 +64,7 @@ function Keys({ view }: { readonly view: SettingsView }): JSX.Element {
           onInput={(search) => choose({ search })}
         />
         <Choice
-          label="Only what is not the default"
+          label="Only non-default values"
           isOn={choice.onlyChanged}
           onChange={(onlyChanged) => choose({ onlyChanged })}
         />
@@ -113,7 +111,7 @@ function Table({ shown, all }: { shown: readonly Setting[]; all: readonly string
           <th>Key</th>
           <th>Value</th>
           <th>Default</th>
-          <th>A change needs</th>
+          <th>Change requires</th>
         </tr>
       </thead>
       <tbody>

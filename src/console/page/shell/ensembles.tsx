@@ -31,8 +31,8 @@ export function Ensembles({ logOut }: { readonly logOut: JSX.Element }): JSX.Ele
       {choice === undefined && failure === undefined && <p class="weak">Loading…</p>}
       {choice && all.length === 0 && (
         <p class="note">
-          There is no ensemble that you may look at. You need the right to{" "}
-          <code>get ensembles</code> in its namespace.
+          No ensembles are visible to you. You need permission to <code>get ensembles</code> in
+          their namespace.
         </p>
       )}
       {all.length > 0 && found.length === 0 && <p class="note">No ensemble has this name.</p>}
@@ -66,7 +66,7 @@ function Table({ ensembles }: Pick<EnsembleChoice, "ensembles">): JSX.Element {
               </th>
               <td>
                 <span class={`badge ${health ?? ""}`}>
-                  <Plain text={state} />
+                  <Plain text={state === "well" ? "healthy" : state} />
                 </span>
               </td>
               <td class="number">{members}</td>

@@ -8,7 +8,7 @@ import { ThemeChoice } from "./theme.tsx";
 const KEYS = [
   ["/", "Search or filter"],
   ["↑ ↓ Home End", "Move in the tree"],
-  ["→ ←", "Open and close a node"],
+  ["→ ←", "Expand or collapse a node"],
   ["Enter", "Go from the tree to the node"],
   ["e", "Edit the node's value"],
   ["Ctrl+Enter", "Save the value"],
@@ -17,7 +17,7 @@ const KEYS = [
 
 export function Help({ onClose }: { readonly onClose: () => void }): JSX.Element {
   return (
-    <Dialog title="Keys and appearance" onClose={onClose}>
+    <Dialog title="Keyboard shortcuts and theme" onClose={onClose}>
       <dl class="facts">
         {KEYS.map(([key, effect]) => (
           <>
@@ -29,7 +29,7 @@ export function Help({ onClose }: { readonly onClose: () => void }): JSX.Element
         ))}
       </dl>
       <Choice
-        label="Use single letters and signs as shortcuts"
+        label="Enable single-key shortcuts"
         isOn={shortcuts.areOn}
         onChange={(isOn) => (shortcuts.areOn = isOn)}
       />

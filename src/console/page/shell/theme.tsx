@@ -17,7 +17,7 @@ export function ThemeChoice(): JSX.Element {
         value={localStorage.getItem("theme") ?? "system"}
         onChange={(event) => choose(event.currentTarget.value)}
       >
-        <option value="system">As the system</option>
+        <option value="system">System</option>
         <option value="light">Light</option>
         <option value="dark">Dark</option>
       </select>

@@ -1,4 +1,4 @@
-/** Shows a node's ACL, and edits it on the basis of the version that was read. */
+/** Shows a node's ACL, and edits it with optimistic locking. */
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import type { AclEntry, NodeView } from "../../api/tree.ts";
@@ -91,7 +91,8 @@ function AclDialog({ node, onSaved, onClose }: Props & { onClose: () => void }):
       </Button>
       {!isOpen && (
         <p class="note warn">
-          Only the identities with admin can change this ACL again. The console may not be one.
+          Only identities with the admin permission can change this ACL again. You may lock the
+          console out.
         </p>
       )}
       <Problem of={saving.failure} />

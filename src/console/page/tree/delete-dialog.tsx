@@ -32,10 +32,10 @@ export function DeleteDialog({
     navigate(hrefOf("tree", parentOf(path)));
   };
   const { nodes = 0, ephemerals = 0 } = plan ?? {};
-  // Not the name: it may have characters that nobody can type. And the number must be read.
+  // Confirm by count: the name may be untypable, and this makes the user read the count.
   const isConfirmed = nodes === 1 || typed.replace(/\D/gu, "") === String(nodes);
   const reasons = [
-    plan === undefined && "The nodes are not counted",
+    plan === undefined && "The nodes have not been counted yet",
     !isConfirmed && "Type the number first",
     deleting.isRunning && "Deleting",
   ];
@@ -55,7 +55,7 @@ export function DeleteDialog({
       }
     >
       {plan === undefined && failure === undefined && <p>Counting…</p>}
-      {plan && <p>This deletes {countOf(nodes, "node")}. Only a backup can bring data back.</p>}
+      {plan && <p>This deletes {countOf(nodes, "node")}. Only a backup can restore the data.</p>}
       {ephemerals > 0 && (
         <p class="note warn">
           Ephemeral nodes: {formatCount(ephemerals)}. Their clients may hold locks through them, and
@@ -64,7 +64,7 @@ export function DeleteDialog({
       )}
       {nodes > 1 && (
         <label class="field">
-          Type the number of nodes to go on
+          Type the number of nodes to confirm
           <input inputMode="numeric" onInput={(event) => setTyped(event.currentTarget.value)} />
         </label>
       )}

@@ -17,7 +17,7 @@ import { ValueSection } from "./value-section.tsx";
 
 export function NodePane({ path }: { readonly path: string }): JSX.Element {
   const { result: node, failure, reload } = useCall("followNode", { path });
-  // Kept here, because the node may be gone before the dialog gets its answer.
+  // Kept here, because the node may be gone before the dialog gets its response.
   const [deleted, setDeleted] = useState<string | null>(null);
   return (
     <>
@@ -58,7 +58,7 @@ function NodeActions({
   const [dialog, setDialog] = useState<"create" | "import" | null>(null);
   const close = (): void => setDialog(null);
   const noChildren = owner === null ? null : "An ephemeral node cannot have children";
-  const notExported = owner === null ? null : "An export leaves ephemeral nodes out";
+  const notExported = owner === null ? null : "Ephemeral nodes are not exported";
   const stays = path === "/" ? "The root cannot be deleted" : null;
   return (
     <div class="row">
@@ -90,7 +90,7 @@ function StatSection({ node }: { readonly node: NodeView }): JSX.Element {
       <dl class="facts">
         {node.owner !== null && (
           <>
-            <dt>Ephemeral of</dt>
+            <dt>Ephemeral owner</dt>
             <dd class="mono">
               <a href={hrefOf("clients", "/", { filter: node.owner })}>{node.owner}</a>
             </dd>

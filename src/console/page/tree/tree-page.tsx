@@ -1,4 +1,4 @@
-/** The page Tree: the rows beside the selected node. A phone shows one of the two. */
+/** The Tree page: the rows beside the selected node. A phone shows one of the two. */
 import type { JSX } from "preact";
 import { useRef, useState } from "preact/hooks";
 import { hrefOf, navigate, type Route } from "../kit/address.ts";

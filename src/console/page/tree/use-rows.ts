@@ -39,7 +39,7 @@ export function useRows(
   const { result: window, isCurrent } = asked;
   const scrolling = new Scrolling(window?.total ?? 0, viewPx);
   const wantedFrom = Math.max(0, Math.floor(scrolling.rowAt(scrollPx) / STEP - 1) * STEP);
-  // A new question ends the one before. Without this wait, fast scrolling would get no answer.
+  // A new request aborts the previous one. Without this wait, fast scrolling would load nothing.
   useEffect(() => {
     if (isCurrent) setFrom(wantedFrom);
   }, [wantedFrom, isCurrent]);
@@ -47,7 +47,7 @@ export function useRows(
     list.current?.scrollTo({ top: scrolling.reveal(row, list.current.scrollTop) });
   };
   const revealed = useRef("");
-  /** `move` has revealed this row. The user may scroll away before the answer for it comes. */
+  /** `move` has revealed this row. The user may scroll away before the response for it comes. */
   const reached = useRef("");
   const [goal, setGoal] = useState<number | null>(null);
   useLayoutEffect(() => {

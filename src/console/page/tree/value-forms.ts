@@ -16,7 +16,7 @@ export type Bytes = Uint8Array<ArrayBuffer>;
 
 export interface Decoded {
   readonly text: string;
-  /** Whether the bytes are no UTF-8. */
+  /** Whether the bytes are not UTF-8. */
   readonly isLatin1: boolean;
   readonly isBinary: boolean;
 }
@@ -62,7 +62,7 @@ export function formatHexRows(bytes: Bytes): string {
   return rows.join("\n");
 }
 
-/** Returns why a text is no JSON object or array; null if it is one. */
+/** Returns why a text is not a JSON object or array; null if it is one. */
 export function jsonMistake(text: string): string | null {
   try {
     return typeof JSON.parse(text) === "object" ? null : "expected an object or an array";
@@ -113,7 +113,7 @@ export function isGzip(bytes: Bytes): boolean {
   return bytes[0] === 0x1f && bytes[1] === 0x8b;
 }
 
-/** Unpacks gzip up to the limit. Of damaged data it returns the part before the damage. */
+/** Decompresses gzip up to the limit. For corrupt data, returns the readable prefix. */
 export async function unpack(packed: Bytes): Promise<Unpacked> {
   let from = 0;
   const source = new ReadableStream<BufferSource>({

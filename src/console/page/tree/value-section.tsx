@@ -1,4 +1,4 @@
-/** Shows a node's value, and edits it on the basis of the version that was read. */
+/** Shows a node's value, and edits it with optimistic locking. */
 import type { JSX } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";
 import type { NodeView } from "../../api/tree.ts";
@@ -68,7 +68,7 @@ function Editor({ path, draft, setDraft, present, onSaved, onEnd }: EditorProps)
   const saving = useAction("setValue");
   const field = useRef<HTMLTextAreaElement | null>(null);
   useLayoutEffect(() => {
-    // An untouched draft is a new one. The focus stays in the tree when the user passes an old one.
+    // Focus only a new (untouched) draft, so that old drafts do not steal focus from the tree.
     if (value === read.value) field.current?.focus();
   }, []);
   const save = async (): Promise<void> => {
@@ -100,13 +100,15 @@ function Editor({ path, draft, setDraft, present, onSaved, onEnd }: EditorProps)
           if (event.key === "Enter" && (event.ctrlKey || event.metaKey)) void save();
         }}
       />
-      {mistake !== null && <p class="note warn">The value was JSON, and this is not: {mistake}</p>}
+      {mistake !== null && <p class="note warn">The value is no longer valid JSON: {mistake}</p>}
       <Problem of={saving.failure} />
       {isStale && present !== null && !saving.isRunning && (
         <div class="note warn stack">
-          <p role="status">Somebody has saved another value meanwhile:</p>
+          <p role="status">The value changed while you were editing:</p>
           <ValueView value={present.value} />
-          <Button onClick={() => rebase(present)}>Base my text on version {present.version}</Button>
+          <Button onClick={() => rebase(present)}>
+            Rebase my edit on version {present.version}
+          </Button>
         </div>
       )}
       <div class="row">

@@ -13,8 +13,8 @@ type Form = "JSON" | "Text" | "Hex" | "Base64";
 
 const ENDS = {
   whole: null,
-  limit: `There is more: the console unpacks at most ${formatBytes(UNPACKED_BYTES_MAX)}.`,
-  damaged: "The gzip data is damaged, or other bytes follow it. This may be only a part.",
+  limit: `Truncated: the console decompresses at most ${formatBytes(UNPACKED_BYTES_MAX)}.`,
+  damaged: "The gzip data is corrupt or has trailing bytes. The value may be incomplete.",
 };
 
 export function ValueView({ value }: { readonly value: Value }): JSX.Element {
@@ -29,7 +29,7 @@ export function ValueView({ value }: { readonly value: Value }): JSX.Element {
     return { ...decoded, isJson: jsonMistake(decoded.text) === null };
   }, [bytes]);
   if (stored.length === 0) return <p class="unknown">Empty</p>;
-  if (isPacked && unpacks && unpacked === null) return <p class="weak">Unpacking…</p>;
+  if (isPacked && unpacks && unpacked === null) return <p class="weak">Decompressing…</p>;
   const forms: Form[] = isBinary ? ["Hex", "Text"] : ["Text", "Hex"];
   if (isJson) forms.unshift("JSON");
   if (value.encoding === "base64" && unpacked === null) forms.push("Base64");
@@ -49,11 +49,11 @@ export function ValueView({ value }: { readonly value: Value }): JSX.Element {
             {one}
           </button>
         ))}
-        {isPacked && <Choice label="Unpack gzip" isOn={unpacks} onChange={setUnpacks} />}
+        {isPacked && <Choice label="Decompress gzip" isOn={unpacks} onChange={setUnpacks} />}
         {unpacked?.end === "whole" && (
-          <span class="weak">{formatBytes(bytes.length)} unpacked</span>
+          <span class="weak">{formatBytes(bytes.length)} decompressed</span>
         )}
-        {isLatin1 && form in texts && <span class="weak">no UTF-8, so read as Latin-1</span>}
+        {isLatin1 && form in texts && <span class="weak">invalid UTF-8, read as Latin-1</span>}
       </div>
       {warning !== null && <p class="note warn">{warning}</p>}
       <pre class={form === "Hex" ? "value value-hex" : "value"} tabIndex={0}>
@@ -91,7 +91,7 @@ function Text({ text }: { readonly text: string }): JSX.Element {
 }
 
 function Json({ text }: { readonly text: string }): JSX.Element {
-  // The same elements spare the page a comparison of thousands of them at each change of the node.
+  // Memoized, to avoid diffing thousands of elements whenever the node changes.
   return useMemo(() => {
     const { pieces, isCut } = layOutJson(text);
     const shown = pieces.map(({ kind, text: piece }) => {
@@ -112,5 +112,5 @@ function Json({ text }: { readonly text: string }): JSX.Element {
 }
 
 function Rest(): JSX.Element {
-  return <p class="unknown">… An export has the rest.</p>;
+  return <p class="unknown">… Truncated. Export the node to see the rest.</p>;
 }
