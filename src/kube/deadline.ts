@@ -3,7 +3,7 @@ import type { Timers } from "../system/index.ts";
 import { KubeError } from "./kube-error.ts";
 
 /**
- * A time-out that can be postponed. Its signal aborts when the time is over, or when another signal
+ * A timeout that can be postponed. Its signal aborts when the time is over, or when another signal
  * aborts. `AbortSignal.any()` is not used: the other signal may live as long as the process, and
  * would hold on to the combined one.
  */
@@ -27,11 +27,11 @@ export class Deadline {
     return this.#abort.signal;
   }
 
-  /** Restarts the time-out: it expires after `afterMs` unless this is called again. */
+  /** Restarts the timeout: it expires after `afterMs` unless this is called again. */
   set(afterMs: number): void {
     this.#cancel();
     this.#cancel = this.#timers.start(afterMs, () => {
-      this.#abort.abort(new KubeError("TIMEOUT", `${this.#call}: nothing came for ${afterMs} ms`));
+      this.#abort.abort(new KubeError("TIMEOUT", `${this.#call}: timed out after ${afterMs} ms`));
     });
   }
 
@@ -39,6 +39,6 @@ export class Deadline {
   end(): void {
     this.#cancel();
     this.#other?.removeEventListener("abort", this.#follow);
-    this.#abort.abort(new KubeError("CANCELLED", `${this.#call}: the caller has left`));
+    this.#abort.abort(new KubeError("CANCELLED", `${this.#call}: cancelled by the caller`));
   }
 }

@@ -26,7 +26,7 @@ const SERIES_MS = 10 * 60_000;
 /** The count of an Event is written at most this often. */
 const REWRITE_MS = 60_000;
 
-/** How many new Events of one object and reason may come at once, and the time until one more. */
+/** The token bucket for new Events per object and reason: its size and refill interval. */
 const BURST_MAX = 25;
 const REFILL_MS = 5 * 60_000;
 
@@ -36,7 +36,7 @@ const MEMORY_MAX = 2048;
 /** How many Events may wait to be sent, so that an API server that accepts none costs no memory. */
 const PENDING_MAX = 128;
 
-/** The API refuses longer notes. */
+/** The API rejects longer notes. */
 const NOTE_BYTES_MAX = 1024;
 
 /** The object that an Event is about. */
@@ -200,7 +200,7 @@ export class EventRecorder {
       await client.apply(EVENT, manifest, { fieldManager: controller, force: true });
     } catch (error) {
       this.#dropped += 1;
-      logger.warn("An event could not be written", { reason: note.reason, note: note.note, error });
+      logger.warn("Failed to write Event", { reason: note.reason, note: note.note, error });
     }
   }
 
@@ -215,7 +215,7 @@ function cutNote(text: string): string {
   return text.slice(0, read);
 }
 
-/** Moves an entry behind all others, and forgets the first one when there are too many. */
+/** Marks an entry as most recently used, and evicts the oldest if there are too many. */
 function remember<T>(entries: Map<string, T>, key: string, value: T): void {
   entries.delete(key);
   entries.set(key, value);

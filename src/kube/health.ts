@@ -13,7 +13,7 @@ import type { Freshness } from "./object-cache.ts";
  */
 const SILENCE_MS_MAX = 210_000;
 
-/** No reconciliation takes this long, because each of its calls has a time-out. */
+/** No reconciliation takes this long, because each of its calls has a timeout. */
 const WORK_MS_MAX = 15 * 60_000;
 
 /** The parts of an operator whose health is checked. */
@@ -31,9 +31,9 @@ export function findLivenessProblems({ queue }: HealthSources): string[] {
 
 /** Returns the reasons why the operator may act on outdated state; empty if there are none. */
 export function findReadinessProblems({ cache }: HealthSources): string[] {
-  if (!cache.hasSynced) return ["The cache is not complete yet"];
+  if (!cache.hasSynced) return ["The cache has not synced yet"];
   if (cache.silentForMs < SILENCE_MS_MAX) return [];
-  return [`A watch has heard nothing for ${seconds(cache.silentForMs)} s`];
+  return [`A watch has received nothing for ${seconds(cache.silentForMs)} s`];
 }
 
 function seconds(ms: number): string {

@@ -7,7 +7,7 @@
 import { StringDecoder } from "node:string_decoder";
 import { KubeError } from "./kube-error.ts";
 
-/** Far above 1.5 MiB, the largest object that the store behind the API server accepts. */
+/** Far above 1.5 MiB, the largest object that etcd accepts. */
 const LINE_LENGTH_MAX = 16 * 1024 * 1024;
 
 /**
@@ -29,19 +29,16 @@ export async function* jsonLines(
     rest = lines.pop() ?? "";
     for (const line of lines) if (line !== "") yield parseLine(line);
     if (rest.length > LINE_LENGTH_MAX) {
-      throw new KubeError(
-        "BAD_RESPONSE",
-        `A line of a watch exceeds ${LINE_LENGTH_MAX} characters`,
-      );
+      throw new KubeError("BAD_RESPONSE", `A watch event exceeds ${LINE_LENGTH_MAX} characters`);
     }
   }
-  if (rest !== "") throw new KubeError("BAD_RESPONSE", "A watch ended within a line");
+  if (rest !== "") throw new KubeError("BAD_RESPONSE", "A watch event is truncated");
 }
 
 function parseLine(line: string): unknown {
   try {
     return JSON.parse(line);
   } catch (error) {
-    throw new KubeError("BAD_RESPONSE", "A line of a watch is not JSON", { cause: error });
+    throw new KubeError("BAD_RESPONSE", "A watch event is not JSON", { cause: error });
   }
 }

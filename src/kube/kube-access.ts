@@ -20,7 +20,7 @@ export interface KubeAccess {
   applyToHTTPSOptions(options: RequestOptions): Promise<void>;
 }
 
-/** The folder where Kubernetes puts the credentials of a pod. */
+/** The directory where Kubernetes puts the credentials of a pod. */
 const SERVICE_ACCOUNT_FOLDER = "/var/run/secrets/kubernetes.io/serviceaccount";
 
 /**

@@ -1,9 +1,8 @@
 /**
- * The verbs of the Kubernetes API that an operator needs, on raw JSON: reads that bypass caches,
- * lists in pages, server-side apply, deletion of exactly the object that was looked at, and
- * watches. A call is tried once, except after a renewal of the token, and for a read that flow
- * control turns away. The queue and the reflector decide whether to try again, because they know
- * what else has happened since.
+ * The Kubernetes API verbs that an operator needs, on raw JSON: uncached reads, paginated lists,
+ * server-side apply, deletion with preconditions, and watches. A call is retried only after a token
+ * refresh, or if it is a read that flow control throttled. The queue and the reflector decide on
+ * other retries, because they know what has happened since.
  */
 
 import { randomInt } from "node:crypto";
@@ -31,8 +30,8 @@ const PAGE_OBJECTS = 500;
 const PAGES_MAX = 1000;
 
 /**
- * The longest pauses before a read is repeated. A pass needs all of its ten reads, so it would
- * seldom end if each refusal failed it. A write is not repeated, because its reasons age.
+ * Backoff limits for throttled reads. A reconciliation needs all of its ten reads, so it would
+ * rarely finish if each 429 failed it. Writes are not retried, because they may be stale by then.
  */
 const THROTTLED_MS = [200, 400, 800, 1600, 3200];
 
@@ -43,7 +42,7 @@ export interface Selection {
   readonly fieldSelector?: string;
 }
 
-/** All objects of a selection at one moment. */
+/** A consistent snapshot of the selected objects. */
 export interface ObjectList {
   readonly objects: readonly KubeObject[];
   /** The version from which a watch continues. */
@@ -91,7 +90,7 @@ export class KubeClient {
   readonly #timers: Timers;
   readonly #requestTimeoutMs: number;
 
-  /** `requestTimeoutMs` limits a call with its whole answer, or the opening of a watch. */
+  /** `requestTimeoutMs` limits a call with its whole response, or the opening of a watch. */
   constructor(connection: KubeConnection, timers: Timers, requestTimeoutMs = 30_000) {
     this.#connection = connection;
     this.#timers = timers;
@@ -119,7 +118,7 @@ export class KubeClient {
       if (body.next === "") return { objects, resourceVersion: body.resourceVersion };
       query.set("continue", body.next);
     }
-    throw new KubeError("BAD_RESPONSE", `The list of ${type.plural} has no end`);
+    throw new KubeError("BAD_RESPONSE", `The list of ${type.plural} has too many pages`);
   }
 
   /**
@@ -198,7 +197,7 @@ export class KubeClient {
     return parseObject(await this.#call("POST", path, body), type);
   }
 
-  /** Asks a question such as a `TokenReview`, which stores no object. Returns its status. */
+  /** Submits a review such as a `TokenReview`, which stores no object. Returns its status. */
   async review({ group, version, kind, plural }: ResourceType, spec?: object): Promise<unknown> {
     const value = { apiVersion: `${group}/${version}`, kind, spec };
     const path = collectionPath({ group, version, kind, plural });
@@ -273,7 +272,7 @@ export class KubeClient {
     });
   }
 
-  /** Makes one call and reads its whole answer. */
+  /** Makes one call and reads its whole response. */
   async #call(
     method: KubeRequest["method"],
     path: string,
@@ -290,7 +289,7 @@ export class KubeClient {
       const type = response.headers["content-type"] ?? "nothing";
       const text = await readText(response, call);
       if (!type.startsWith("application/json")) {
-        throw new KubeError("BAD_RESPONSE", `${call}: the answer is ${type} instead of JSON`);
+        throw new KubeError("BAD_RESPONSE", `${call}: the response is ${type} instead of JSON`);
       }
       return parseResponse(text, call);
     } catch (error) {

@@ -4,7 +4,7 @@
  * content.
  *
  * The TLS files and the token of a service account are read again because they rotate. The token is
- * read again after a minute at most. It is also read again when the server refuses it (401), and
+ * read again after a minute at most. It is also read again when the server rejects it (401), and
  * the request is then sent once more.
  */
 
@@ -32,12 +32,12 @@ export interface KubeRequest {
   readonly body?: string;
   /** Sends the body in chunks, without its length. */
   readonly isChunked?: boolean;
-  /** Aborts the request and the body of its answer, with the signal's reason. */
+  /** Aborts the request and the body of its response, with the signal's reason. */
   readonly signal: AbortSignal;
 }
 
 /**
- * Called for each request that was sent, with the status of its answer, or `<error>` if there was
+ * Called for each request that was sent, with the status of its response, or `<error>` if there was
  * none. It must not throw.
  */
 export type RequestObserver = (host: string, method: string, code: string) => void;
@@ -72,7 +72,7 @@ export class KubeConnection {
   }
 
   /**
-   * Sends a request and waits for the head of the answer.
+   * Sends a request and waits for the response headers.
    *
    * @throws KubeError with UNREACHABLE or UNAUTHORIZED, or the signal's reason.
    */
@@ -135,12 +135,12 @@ export class KubeConnection {
       }
       options.headers = headers;
     } catch (error) {
-      throw new KubeError("UNAUTHORIZED", "The credentials of the kubeconfig cannot be used", {
+      throw new KubeError("UNAUTHORIZED", "Cannot load the kubeconfig credentials", {
         cause: error,
       });
     }
     // The config's own agent neither reuses connections nor notices changed certificates. It is
-    // used only with a proxy, because it knows the way through.
+    // used only with a proxy, because it implements the tunnelling.
     if (!this.#isProxied) options.agent = this.#agent;
     return options;
   }

@@ -32,9 +32,9 @@ export type KubeErrorCode =
   | "UNEXPECTED_STATUS"
   /** No connection, or it broke. */
   | "UNREACHABLE"
-  /** No answer in time, or a watch that fell silent. */
+  /** No response in time, or a watch that fell silent. */
   | "TIMEOUT"
-  /** The answer is not what the API promises: not JSON, too large, cut off. */
+  /** The response is not what the API promises: not JSON, too large, cut off. */
   | "BAD_RESPONSE"
   /** The caller gave up. */
   | "CANCELLED";
@@ -89,7 +89,7 @@ export class KubeError extends CodedError<KubeErrorCode> {
     return RETRIABLE.has(this.code);
   }
 
-  /** True if rights, a quota or a policy forbid the call, or its object is invalid. */
+  /** True if permissions, a quota or a policy forbid the call, or its object is invalid. */
   get isRefusal(): boolean {
     return this.code === "FORBIDDEN" || this.code === "INVALID";
   }
@@ -104,7 +104,7 @@ export class KubeError extends CodedError<KubeErrorCode> {
   }
 }
 
-/** Returns the error for an answer whose HTTP status is not a success. */
+/** Returns the error for a response whose HTTP status is not a success. */
 export function errorOfResponse(
   call: string,
   status: number,
@@ -185,7 +185,7 @@ function parseStatus(body: string): ParsedStatus {
 
 function codeOfCauses(causes: unknown): { readonly code?: KubeErrorCode } {
   for (const cause of Array.isArray(causes) ? causes.filter(isRecord) : []) {
-    // The server refuses an object of another identity like an attempt to change its uid.
+    // The server rejects an object of another identity like an attempt to change its uid.
     if (cause["field"] === "metadata.uid") return { code: "CONFLICT" };
     if (cause["reason"] === "NamespaceTerminating") return { code: "NAMESPACE_TERMINATING" };
   }

@@ -20,7 +20,7 @@ export function parsePage(value: unknown, path: string) {
   // Servers written in Go send null for a list without items.
   const items = body?.items ?? [];
   if (!Array.isArray(items) || typeof resourceVersion !== "string" || resourceVersion === "") {
-    throw new KubeError("BAD_RESPONSE", `GET ${path}: the answer is no list`);
+    throw new KubeError("BAD_RESPONSE", `GET ${path}: the response is not a list`);
   }
   const next = body?.metadata?.continue;
   return { items, resourceVersion, next: typeof next === "string" ? next : "" };
@@ -47,7 +47,7 @@ export function joinFields(left: unknown, right: unknown): unknown {
 export function parseEvent(line: unknown): WatchEvent {
   const event = line as Partial<WatchEvent> | null;
   if (typeof event?.type === "string") return { type: event.type, object: event.object };
-  throw new KubeError("BAD_RESPONSE", "A line of a watch is no event");
+  throw new KubeError("BAD_RESPONSE", "A watch event has no type");
 }
 
 export async function readText(response: IncomingMessage, call: string): Promise<string> {
@@ -58,7 +58,7 @@ export async function readText(response: IncomingMessage, call: string): Promise
     if (bytes > RESPONSE_BYTES_MAX) {
       throw new KubeError(
         "BAD_RESPONSE",
-        `${call}: the answer exceeds ${RESPONSE_BYTES_MAX} bytes`,
+        `${call}: the response exceeds ${RESPONSE_BYTES_MAX} bytes`,
       );
     }
     chunks.push(chunk);
@@ -70,6 +70,6 @@ export function parseResponse(text: string, call: string): unknown {
   try {
     return JSON.parse(text);
   } catch (error) {
-    throw new KubeError("BAD_RESPONSE", `${call}: the answer is not JSON`, { cause: error });
+    throw new KubeError("BAD_RESPONSE", `${call}: the response is not JSON`, { cause: error });
   }
 }

@@ -1,13 +1,12 @@
 /**
- * Elects one leader among several operators, by a Lease. A candidate takes the lease when it has
- * ended, as `observed-lease.ts` defines it. Every write carries the resource version that it
- * replaces, so that one of two competing candidates gets a CONFLICT. A leader knows that version
- * from its last write, and renews with one call. It reads the lease only when that write is refused
- * as outdated.
+ * Elects one leader among several operators, using a Lease. A candidate acquires the lease once it
+ * has expired (see `observed-lease.ts`). Every write carries the resource version that it replaces,
+ * so one of two competing candidates gets a CONFLICT. A leader knows that version from its last
+ * write, and renews with one call. It reads the lease only after a conflict.
  *
- * A leader that has not renewed in time stops leading by its own clock, before any other candidate
- * may take over. `onLost` is called at that moment, even while a renewal hangs, and this object
- * cannot lead again. An object's life: start() once; elected at most once; lost or stopped.
+ * A leader that has not renewed in time steps down by its own clock, before any other candidate may
+ * take over. `onLost` is called then, even while a renewal hangs, and this object cannot lead
+ * again. Lifecycle: start() once; elected at most once; lost or stopped.
  */
 
 import { assert, type Random, type Logger } from "../base/index.ts";
@@ -24,7 +23,7 @@ const RENEW_DEADLINE_MS = 10_000;
 const RETRY_MS = 2_000;
 
 export interface LeaderElectionDependencies {
-  /** With a time-out well below the deadline of 10 s, so that one lost call costs no leadership. */
+  /** With a timeout well below the deadline of 10 s, so that one lost call costs no leadership. */
   readonly client: KubeClient;
   readonly timers: Timers;
   readonly random: Random;
@@ -37,8 +36,8 @@ export interface LeaderElectionOptions {
   /** Annotations of the lease while this process holds it. @default none */
   readonly annotations?: () => Readonly<Record<string, string>>;
   /**
-   * The lease by which the operator of the first build of 0.1.0 led the same objects. If a holder
-   * that matches `isHeldBy` has it, it must have ended first.
+   * The lease that the first 0.1.0 build used for the same objects. If its holder matches
+   * `isHeldBy`, it must expire first.
    */
   readonly predecessor?: {
     readonly lease: Required<ObjectName>;
@@ -60,7 +59,7 @@ export class LeaderElection {
   #loop: Promise<void> | undefined;
   readonly #lease: ObservedLease;
   readonly #formerLease: ObservedLease | undefined;
-  /** The holder that the log last named as the one to wait for. */
+  /** The last holder that was logged. */
   #awaited = "";
   /**
    * When the leadership ends without a renewal; undefined before the election and after the end.
@@ -106,7 +105,7 @@ export class LeaderElection {
       const isOurs = await this.#attempt();
       // A renewal counts from before it was sent, because others may have seen it at once.
       if (isOurs === true) this.#lead(startedMs);
-      else if (isOurs === false && this.isLeader) this.#lose("another holds the lease");
+      else if (isOurs === false && this.isLeader) this.#lose("another operator holds the lease");
       await pause(timers, RETRY_MS * (1 + random.next() / 5), signal);
     }
   }
@@ -116,7 +115,7 @@ export class LeaderElection {
     try {
       return await this.#acquireOrRenew();
     } catch (error) {
-      this.#dependencies.logger.warn("The lease could not be read or written", { error });
+      this.#dependencies.logger.warn("Failed to acquire or renew the lease", { error });
       return undefined;
     }
   }
@@ -147,7 +146,7 @@ export class LeaderElection {
 
   #tellWhoLeads(holder: string): void {
     if (holder !== "" && holder !== this.#awaited) {
-      this.#dependencies.logger.info("Another operator leads; waiting", { holder });
+      this.#dependencies.logger.info("Another operator is the leader; waiting", { holder });
     }
     this.#awaited = holder;
   }
@@ -202,14 +201,14 @@ export class LeaderElection {
     if (leftMs <= 0) return;
     this.#leadsUntilMs = startedMs + RENEW_DEADLINE_MS;
     this.#cancelFence();
-    this.#cancelFence = timers.start(leftMs, () => this.#lose("it was not renewed in time"));
+    this.#cancelFence = timers.start(leftMs, () => this.#lose("lease renewal timed out"));
     if (wasLeader) return;
     logger.info("Elected leader", { identity: this.#options.identity });
     this.#options.onElected();
   }
 
   #lose(reason: string): void {
-    this.#dependencies.logger.error("The leadership is lost", { reason });
+    this.#dependencies.logger.error("Lost leadership", { reason });
     this.#end();
     this.#options.onLost();
   }
@@ -230,12 +229,12 @@ export class LeaderElection {
       const record = { ...observed.record, holder: "", durationMs: 1000, renewTime };
       await client.replace(LEASE, withRecord(observed.lease, record));
     } catch (error) {
-      logger.warn("The lease could not be given back; it ends by itself", { error });
+      logger.warn("Failed to release the lease; it will expire", { error });
     }
   }
 }
 
-/** Returns the holder that leads by a lease as it was seen; empty if nobody does. */
+/** Returns the lease's holder; empty if it is missing, released or expired. */
 function holderOf(lease: ObservedLease, seen: LeaseSeen | undefined): string {
   return seen === undefined || lease.hasEnded(seen) ? "" : seen.record.holder;
 }

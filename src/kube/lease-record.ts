@@ -1,6 +1,6 @@
 /**
  * Reads and writes the `spec` of a `coordination.k8s.io/v1` Lease. Its fields are not trusted.
- * Times are written with exactly six digits of a second, because the API server refuses three.
+ * Times are written with exactly six fractional digits, because the API server rejects three.
  */
 
 import type { KubeObject, ResourceType } from "./kube-object.ts";

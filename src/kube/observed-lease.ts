@@ -1,7 +1,7 @@
 /**
- * A Lease as seen by a process that may have to wait for its end. The lease has ended when nobody
+ * A Lease as seen by a process that may have to wait for it to expire. It has expired when nobody
  * holds it, or when its record has not changed for its whole duration. This process measures the
- * duration itself: it never compares the clocks of other machines with its own.
+ * duration itself: it never compares other machines' clocks with its own.
  */
 import type { Timers } from "../system/index.ts";
 import type { KubeClient } from "./kube-client.ts";
@@ -60,7 +60,7 @@ export class ObservedLease {
     return this.#last;
   }
 
-  /** Whether nobody leads by this lease any more. */
+  /** Whether the lease has been released or has expired. */
   hasEnded({ record, sinceMs }: LeaseSeen): boolean {
     if (record.holder === "") return true;
     const heldMs = Math.max(record.durationMs, LEASE_MS);

@@ -224,7 +224,7 @@ export class Reflector {
     try {
       this.#options.onChange(key);
     } catch (error) {
-      this.#logger.error("A handler of changes failed", { key, error });
+      this.#logger.error("Change handler failed", { key, error });
     }
   }
 }

@@ -45,17 +45,17 @@ export class RuntimeMetrics implements WorkQueueObserver {
     this.#labels = { controller };
     this.#reconciles = this.#counter(
       "controller_runtime_reconcile_total",
-      "Reconciliations by their result",
+      "Reconciliations by result",
       ["controller", "result"],
     );
     this.#errors = this.#counter(
       "controller_runtime_reconcile_errors_total",
-      "Reconciliations that failed",
+      "Failed reconciliations",
       ["controller"],
     );
     this.#times = new Histogram({
       name: "controller_runtime_reconcile_time_seconds",
-      help: "Time that a reconciliation took",
+      help: "Reconciliation duration",
       labelNames: ["controller"],
       buckets: RECONCILE_BUCKETS,
       registers: [this.#registry],
@@ -64,7 +64,7 @@ export class RuntimeMetrics implements WorkQueueObserver {
     this.#adds = this.#counter("workqueue_adds_total", "Keys added to the queue", queueLabels);
     this.#retries = this.#counter(
       "workqueue_retries_total",
-      "Keys that come back after a failure",
+      "Keys requeued after a failure",
       queueLabels,
     );
     this.#waits = this.#queueHistogram(
@@ -73,16 +73,16 @@ export class RuntimeMetrics implements WorkQueueObserver {
     );
     this.#works = this.#queueHistogram(
       "workqueue_work_duration_seconds",
-      "Time that the work for a key took",
+      "Processing time per key",
     );
     this.#requests = this.#counter(
       "rest_client_requests_total",
-      "Calls to the API server by the status of the answer",
+      "API server requests by status code",
       ["code", "method", "host"],
     );
     this.#addQueueGauges(options);
     if (lease !== undefined) {
-      this.#gauge("leader_election_master_status", "1 if this process leads", {
+      this.#gauge("leader_election_master_status", "1 if this process is the leader", {
         labels: { name: lease.name },
         read: () => Number(lease.isOurs()),
       });
@@ -120,7 +120,7 @@ export class RuntimeMetrics implements WorkQueueObserver {
     });
   }
 
-  /** Counts a call to the API server; `code` is `<error>` when there was no answer. */
+  /** Counts a call to the API server; `code` is `<error>` when there was no response. */
   requested(host: string, method: string, code: string): void {
     this.#requests.inc({ host, method, code });
   }
@@ -144,20 +144,20 @@ export class RuntimeMetrics implements WorkQueueObserver {
 
   #addQueueGauges({ controller, workersMax, queue }: RuntimeMetricsOptions): void {
     const labels = this.#labels;
-    this.#gauge("controller_runtime_active_workers", "Workers that have something to do", {
+    this.#gauge("controller_runtime_active_workers", "Busy workers", {
       labels,
       read: () => queue().running,
     });
-    this.#gauge("controller_runtime_max_concurrent_reconciles", "Workers", {
+    this.#gauge("controller_runtime_max_concurrent_reconciles", "Worker limit", {
       labels,
       read: () => workersMax,
     });
     const queueLabels = { name: controller, controller };
-    this.#gauge("workqueue_depth", "Keys that wait for a worker", {
+    this.#gauge("workqueue_depth", "Keys waiting for a worker", {
       labels: queueLabels,
       read: () => queue().depth,
     });
-    this.#gauge("workqueue_longest_running_processor_seconds", "Age of the oldest work", {
+    this.#gauge("workqueue_longest_running_processor_seconds", "Age of the oldest active item", {
       labels: queueLabels,
       read: () => queue().longestRunMs / 1000,
     });

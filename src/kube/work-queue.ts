@@ -1,7 +1,7 @@
 /**
  * A queue of keys with workers. A key waits at most once, and two workers never work on the same
  * key at a time. A key that is added during its work is worked on again afterwards, because the
- * worker may have looked too early. After a failure the key returns after its own back-off; if the
+ * worker may have looked too early. After a failure the key returns after its own backoff; if the
  * work asks for it, the key returns after the requested time. Each key has at most one timer, and
  * the next run cancels it.
  */
@@ -95,7 +95,7 @@ export class WorkQueue {
 
   /**
    * Adds a key, which is worked on as soon as a worker is free. This holds even during its
-   * back-off, because the change that caused the call may fix the failure.
+   * backoff, because the change that caused the call may fix the failure.
    */
   add(key: string): void {
     if (this.#abort.signal.aborted) return;
@@ -161,7 +161,7 @@ export class WorkQueue {
     this.#failures.set(key, failures);
     const ownMs = backoffMs(this.#random, this.#options.backoff ?? BACKOFF, failures);
     const askedMs = error instanceof KubeError ? (error.retryAfterMs ?? 0) : 0;
-    // An overload is not this key's fault, and the server says when it has passed.
+    // An overload is not this key's fault: honour Retry-After, but cap the key's backoff.
     const waitMs = askedMs > 0 ? Math.max(askedMs, Math.min(ownMs, OVERLOAD_MS_MAX)) : ownMs;
     this.#logger.warn("Work failed", { key, failures, waitMs, error });
     this.#addAfter(key, waitMs);

@@ -41,7 +41,7 @@ test("readiness fails until the first list is complete, and when a watch stays s
   server.next("LIST", (response) => sendStatus(response, 503, "ServiceUnavailable"));
   cache.start();
   await until(() => server.count("LIST") === 1);
-  expect(findReadinessProblems({ cache, queue })).toEqual(["The cache is not complete yet"]);
+  expect(findReadinessProblems({ cache, queue })).toEqual(["The cache has not synced yet"]);
   await until(() => timers.delays().includes(800));
   timers.advanceSync(800);
   await until(() => server.watches === 1 && timers.delays().includes(150_000));
@@ -53,7 +53,9 @@ test("readiness fails until the first list is complete, and when a watch stays s
   await until(() => server.watches === 0);
   expect(findReadinessProblems({ cache, queue })).toEqual([]);
   timers.advanceSync(60_000);
-  expect(findReadinessProblems({ cache, queue })).toEqual(["A watch has heard nothing for 210 s"]);
+  expect(findReadinessProblems({ cache, queue })).toEqual([
+    "A watch has received nothing for 210 s",
+  ]);
 });
 
 test("liveness fails for a reconciliation that hangs, not for an incomplete cache", async () => {

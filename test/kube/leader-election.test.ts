@@ -277,7 +277,7 @@ test("a candidate waits until the lease of its predecessor has expired", async (
   hold("blue-1", 20);
   await pass(fixture, 14_000);
   expect(election.isLeader).toBe(false);
-  expect(said).toEqual([{ message: "Another operator leads; waiting", holder: "blue-1" }]);
+  expect(said).toEqual([{ message: "Another operator is the leader; waiting", holder: "blue-1" }]);
   await pass(fixture, 4000);
   await until(() => election.isLeader);
   expect(said.slice(1)).toEqual([{ message: "Elected leader", identity: "blue-2" }]);

@@ -13,7 +13,7 @@ test("an unanswered exec times out, and closes a tunnel that opens later", async
   const cluster = { explain: (_: unknown, work: unknown) => work } as unknown as Cluster;
   const running = execInPod(cluster, { pod: "zk-0", container: "zk" }, ["true"]);
   limit.abort();
-  await expect(running).rejects.toThrow("the node of zk-0 does not answer");
+  await expect(running).rejects.toThrow("the node of zk-0 is not responding");
   const close = vi.fn();
   opening.resolve({ close } as never);
   await vi.waitFor(() => expect(close).toHaveBeenCalledOnce());

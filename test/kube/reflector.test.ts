@@ -209,7 +209,7 @@ test("row 5: an exception in a handler is logged, and the watch continues", asyn
   watched.reflector.start();
   await expectAlive(watched);
   expect(watched.keys).toEqual(["default/one", "default/proof-of-life"]);
-  expect(logged).toEqual(Array(2).fill("A handler of changes failed"));
+  expect(logged).toEqual(Array(2).fill("Change handler failed"));
 });
 
 test("row 6: stop() during a pause leaves no timer and sends no more requests", async () => {

@@ -1,4 +1,4 @@
-/** Turns a failed call to Kubernetes into a sentence that says what is missing. */
+/** Turns a failed Kubernetes API call into a user-facing error. */
 import { EnsembleError } from "../../base/index.ts";
 import type { KubeClient } from "../kube-client.ts";
 import { KubeError } from "../kube-error.ts";
@@ -11,13 +11,13 @@ export interface Call {
   readonly type: ResourceType;
   readonly subresource?: "log" | "portforward" | "exec" | "proxy";
   readonly name?: string;
-  /** Absent for objects of the whole cluster. */
+  /** Absent for cluster-scoped objects. */
   readonly namespace?: string | undefined;
 }
 
 const ACCESS_REVIEW = typeOf("authorization.k8s.io", "v1", "SelfSubjectAccessReview");
 
-/** Quotas and admission policies answer a change with 403, too. So the API server is asked. */
+/** Quotas and admission policies also return 403, so an access review checks for an RBAC denial. */
 async function lacksRight(call: Call, client: KubeClient): Promise<boolean> {
   const { verb, type, subresource, name, namespace } = call;
   if (subresource !== undefined || verb === "get" || verb === "list") return true;
@@ -39,27 +39,27 @@ export async function explainFailure(
   const place = namespace === undefined ? "" : ` in the namespace ${namespace}`;
   const options = { cause: error };
   if (error.code === "FORBIDDEN" && (await lacksRight(call, client))) {
-    const more = subresource === "portforward" ? " (from Kubernetes 1.35 on, also to create)" : "";
-    const message = `You lack the right to ${verb} ${resource}${place}${more}`;
+    const more = subresource === "portforward" ? " (Kubernetes 1.35+ also requires create)" : "";
+    const message = `You lack permission to ${verb} ${resource}${place}${more}`;
     return new EnsembleError("notAllowed", message, options);
   }
   switch (error.code) {
     case "UNAUTHORIZED": {
       const reason = error.cause instanceof Error ? error.cause.message.trim() : error.said;
-      const message = `Cannot log in to Kubernetes at ${server} with the kubeconfig: ${reason}`;
+      const message = `Cannot authenticate to Kubernetes at ${server}: ${reason}`;
       return new EnsembleError("notAllowed", message, options);
     }
     case "UNREACHABLE":
     case "TIMEOUT": {
-      const reason = error.cause instanceof Error ? error.cause.message : "no answer in time";
+      const reason = error.cause instanceof Error ? error.cause.message : "timed out";
       const message = `Cannot reach Kubernetes at ${server}: ${reason}`;
       return new EnsembleError("notServing", message, options);
     }
     case "NOT_FOUND": {
-      // For an unknown kind, the answer names no object.
+      // For an unknown kind, the response names no object.
       const isKindMissing = verb === "list" || (name !== undefined && error.about === undefined);
       const message = isKindMissing
-        ? `The cluster at ${server} does not know ${resource}: install the operator with its CRDs`
+        ? `The cluster at ${server} has no resource ${resource}: install the operator and its CRDs`
         : `There is no ${type.kind} '${name ?? ""}'${place}`;
       return new EnsembleError("noNode", message, options);
     }

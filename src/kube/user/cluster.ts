@@ -1,6 +1,6 @@
 /**
- * One namespace of a Kubernetes cluster, with the caller's own rights. Every method throws a
- * `EnsembleError` that names the missing right, object or connection.
+ * One namespace of a Kubernetes cluster, with the caller's own permissions. Every method throws an
+ * `EnsembleError` that names the missing permission, object or connection.
  */
 import type { Readable } from "node:stream";
 import { KubeConfig } from "@kubernetes/client-node";
@@ -40,7 +40,7 @@ export class Cluster {
     return new Cluster(config, namespace, clientOf(config));
   }
 
-  /** Returns the same namespace with the rights of a bearer token, and with no others. */
+  /** Returns the same namespace, authenticated only by a bearer token. */
   as(token: string): Cluster {
     const config = new KubeConfig();
     const cluster = this.config.getCurrentCluster();
@@ -74,7 +74,7 @@ export class Cluster {
     return (await this.explain(call, this.#client.list(type))).objects;
   }
 
-  /** Asks a question such as a `TokenReview`, and returns the status of the answer. */
+  /** Submits a review such as a `TokenReview`, and returns its status. */
   review(type: ResourceType, spec?: object): Promise<unknown> {
     const call = { verb: "create", type, namespace: undefined } as const;
     return this.explain(call, this.#client.review(type, spec));
@@ -99,7 +99,7 @@ export class Cluster {
     return this.patch(type, object, [{ op: "add", path, value }]);
   }
 
-  /** Changes exactly this object, by all steps or by none. */
+  /** Patches this object atomically, provided that its uid is unchanged. */
   async patch(type: ResourceType, object: KubeObject, steps: readonly PatchStep[]): Promise<void> {
     const work = this.#client.patch(type, object.metadata, steps);
     await this.explain({ verb: "patch", type, name: object.metadata.name }, work);

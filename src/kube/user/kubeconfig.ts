@@ -20,7 +20,7 @@ export function loadKubeconfig(flags: ClusterFlags, env: Environment): KubeConfi
   if (files.length === 0) {
     if (flags.kubeconfig !== undefined || env["KUBERNETES_SERVICE_HOST"] === undefined) {
       const places = wanted.map((file) => `'${file}'`).join(" or ");
-      const fix = "name one with --kubeconfig or KUBECONFIG";
+      const fix = "specify one with --kubeconfig or KUBECONFIG";
       throw new EnsembleError("usage", `There is no kubeconfig at ${places}: ${fix}`);
     }
     config.loadFromCluster();
@@ -39,7 +39,7 @@ export function loadKubeconfig(flags: ClusterFlags, env: Environment): KubeConfi
   const problem = config.currentContext
     ? `has no cluster for the context '${config.currentContext}'`
     : "has no current context";
-  const fix = `choose one with --context (it has: ${names})`;
+  const fix = `choose one with --context (available: ${names})`;
   throw new EnsembleError("usage", `The kubeconfig ${files.join(", ")} ${problem}: ${fix}`);
 }
 

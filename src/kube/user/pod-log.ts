@@ -23,7 +23,7 @@ export async function* readLog(
   try {
     yield* createInterface({ input, crlfDelay: Infinity });
   } catch (cause) {
-    throw new EnsembleError("notServing", `The log of ${pod} broke off`, { cause });
+    throw new EnsembleError("notServing", `The log stream of ${pod} was interrupted`, { cause });
   } finally {
     input.destroy();
   }

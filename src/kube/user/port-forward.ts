@@ -19,7 +19,7 @@ export interface Tunnel {
 
 const OPEN_MS_MAX = 10_000;
 
-/** Returns a port of loopback that leads to a pod's port. It stays open until the process ends. */
+/** Returns a loopback port that forwards to a pod's port. It stays open until the process exits. */
 export async function forwardPort(cluster: Cluster, pod: string, port: number): Promise<number> {
   const server = createServer({ noDelay: true }, (socket) => {
     socket.on("error", () => socket.destroy());
@@ -55,7 +55,7 @@ export async function awaitTunnel(pod: string, opening: Promise<unknown>): Promi
   const [limit, opened] = [AbortSignal.timeout(OPEN_MS_MAX), opening as Promise<Tunnel>];
   return unlessAborted(limit, opened).catch((event: unknown) => {
     opened.then((tunnel) => tunnel.close()).catch(() => undefined);
-    return rethrow(limit.aborted ? { message: `the node of ${pod} does not answer` } : event);
+    return rethrow(limit.aborted ? { message: `the node of ${pod} is not responding` } : event);
   });
 }
 
