@@ -38,8 +38,8 @@ describe("createEventPrinter()", () => {
 
   test("prints why each member is not serving yet", () => {
     expect(
-      printed({ kind: "stillWaiting", members: [{ ...member, reason: "It does not run" }] }),
-    ).toEqual(["Still waiting for members:", "  Member 1: It does not run (/e/server.log)"]);
+      printed({ kind: "stillWaiting", members: [{ ...member, reason: "It is not running" }] }),
+    ).toEqual(["Still waiting for members:", "  Member 1: It is not running (/e/server.log)"]);
   });
 
   test("prints the addresses of all members", () => {

@@ -160,14 +160,14 @@ describe("On a healthy ensemble", () => {
       asViewer(`report -o ${archive}`),
       asViewer("backup"),
     ]);
-    const lack = "You lack the right to";
+    const lack = "You lack permission to";
     expect(report).toMatchObject({
       code: 0,
       stdout: expect.stringContaining(`${lack} get pods/portforward`),
     });
     const { names, text } = await unpack(archive);
     expect(names).toContain("logs/three-0.log");
-    expect(text).toContain("WELL  backups/three serves: 3 of 3 members are ready");
+    expect(text).toContain("WELL  backups/three is serving: 3 of 3 members are ready");
     expect(backup).toMatchObject({
       code: 6,
       stderr: expect.stringContaining(`${lack} create ensemblebackups.ensemble.dev`),
@@ -227,12 +227,12 @@ describe("On a broken ensemble", () => {
     await expect.poll(last, withRetry).toMatchObject({
       state: "down",
       members: [{ state: "Unschedulable" }, { state: "Unschedulable" }, { state: "has no leader" }],
-      next: expect.stringContaining("No node takes three-0"),
+      next: expect.stringContaining("three-0 is unschedulable"),
     });
     const [backup, logs] = await Promise.all([plugin("backup"), plugin("logs")]);
     expect(backup).toMatchObject({
       code: 4,
-      stderr: expect.stringContaining("The operator does not run"),
+      stderr: expect.stringContaining("The operator is not running"),
     });
     expect(logs).toMatchObject({
       code: 0,

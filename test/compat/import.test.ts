@@ -87,7 +87,7 @@ await describeWithPeers("An import by the operator", [installApacheZooKeeper, in
       extendedTypesEnabled: "true",
       "jute.maxbuffer": "2000000",
     });
-    expect(stderr).toContain("superDigest: Left out, because it is a secret");
+    expect(stderr).toContain("superDigest: Omitted because it is a secret");
     expect(findSecrets(stdout + stderr)).toEqual([]);
     adopted = (loadYaml(stdout) as { spec: typeof adopted }).spec;
   });

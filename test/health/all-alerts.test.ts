@@ -130,8 +130,8 @@ const IN_A_CLUSTER: Record<string, readonly [Partial<ClusterState>, RegExp]> = {
     { conditions: [buildCondition("FaultTolerant", "MajorityOnNode", "", context)] },
     /kubectl ensemble move/u,
   ],
-  EnsembleNotArchived: [schedule("NotArchiving", context.now), /Nothing is archived/u],
-  EnsembleArchiveNotVerified: [schedule("Archiving", null), /No drill has succeeded/u],
+  EnsembleNotArchived: [schedule("NotArchiving", context.now), /Not archiving/u],
+  EnsembleArchiveNotVerified: [schedule("Archiving", null), /No restore test passed/u],
 };
 
 const OF_AN_ARCHIVER: Record<string, readonly object[]> = {

@@ -74,16 +74,16 @@ describe("ensemble up, when the file is edited", () => {
 
       edited.write({ replicas: 3, config: { tickTime: 1000, snapCount: 77777 } });
       const [lastSteps, leader] = await run.match(
-        /^LeadershipMoved: .* in place of member (\d)$[^]*^OutOfDate: [^]*^Member \1 is follower$/mu,
+        /^LeadershipMoved: .* from member (\d) to member \d$[^]*^OutOfDate: [^]*^Member \1 is follower$/mu,
         from,
       );
       expect(lastSteps.match(/^OutOfDate: .*$/gmu)).toEqual([
-        `OutOfDate: member ${leader} is restarted`,
+        `OutOfDate: restarting member ${leader}`,
       ]);
       await workload.progress(5);
       const history = await workload.finish();
       expect(findViolations(history, await dumpTree(addressesOf(members)))).toEqual([]);
-      const replaced = run.output.slice(from).matchAll(/^OutOfDate: member (\d)/gmu);
+      const replaced = run.output.slice(from).matchAll(/^OutOfDate: restarting member (\d)/gmu);
       expect([...replaced].map(([, id]) => Number(id)).sort()).toEqual([1, 2, 3]);
       for (const { id } of members) {
         const text = readFileSync(join(edited.folder, `here/member-${id}/data/zoo.cfg`), "utf8");

@@ -18,14 +18,14 @@ const BLOCKERS = new Map<string, readonly [problem: string, fix: string]>([
   [
     "sslQuorum",
     [
-      "The old servers use TLS between each other, and members have none during an import",
-      "Turn it off in rolling restarts, with portUnification=true meanwhile. Set spec.tls later.",
+      "The old servers use quorum TLS, which members do not support during an import",
+      "Disable it with rolling restarts, using portUnification=true meanwhile. Set spec.tls later.",
     ],
   ],
   ...["quorum.auth.serverRequireSasl", "quorum.auth.learnerRequireSasl"].map((key) => {
     const problem =
-      "The old servers demand SASL from each other, and members have none during an import";
-    return [key, [problem, "Set it to false, and restart the old servers one by one."]] as const;
+      "The old servers require quorum SASL, which members do not support during an import";
+    return [key, [problem, "Set it to false, and do a rolling restart."]] as const;
   }),
 ]);
 
@@ -53,7 +53,7 @@ export function carrySettings(old: Settings): Carried {
   if (buffer !== undefined) config["ensemble.zookeeperMaxBuffer"] = buffer;
   if (!(Number(config[PURGE]) > 0)) {
     config[PURGE] = "1";
-    const message = "Members remove old snapshots and logs, so that their volumes do not fill";
+    const message = "Members purge old snapshots and logs, so that their volumes do not fill up";
     findings.push(finding("differs", PURGE, message));
   }
   const refused = findSettingProblems(
@@ -67,12 +67,12 @@ export function carrySettings(old: Settings): Carried {
   };
 }
 
-/** Members get no JAAS file and no certificates here, so clients could log in only by digest. */
+/** Members get no JAAS file or certificates here, so only digest authentication can work. */
 function findClosedDoor(config: Readonly<Record<string, string>>): [string, string][] {
   const key = "enforce.auth.schemes";
   const schemes = requiredSchemesOf(config);
   if (!(key in config) || schemes.length === 0 || schemes.includes("digest")) return [];
-  return [[key, `${key}: expected a list with digest during the import`]];
+  return [[key, `${key}: must include digest during the import`]];
 }
 
 function evaluate(key: string, value: string): "carry" | "drop" | Finding {
@@ -88,24 +88,24 @@ function evaluate(key: string, value: string): "carry" | "drop" | Finding {
   }
   const known = findConfigKey(key);
   if (known?.support === "noEffect") {
-    return finding("differs", key, `Left out, because it has no effect: ${known.reason ?? ""}`);
+    return finding("differs", key, `Omitted because it has no effect: ${known.reason ?? ""}`);
   }
   if (isSecretSetting(key, value)) {
     const fix = "Copy it into spec.config if you need it.";
-    return finding("differs", key, "Left out, because it is a secret", fix);
+    return finding("differs", key, "Omitted because it is a secret", fix);
   }
   if (known !== null && value.startsWith("/")) {
     const fix = key.startsWith("java.security.")
-      ? "Clients cannot log in with SASL at members."
+      ? "Clients cannot authenticate to members with SASL."
       : "";
-    return finding("differs", key, `Left out, because pods do not have the file ${value}`, fix);
+    return finding("differs", key, `Omitted because pods do not have the file ${value}`, fix);
   }
   return "carry";
 }
 
 function explainRefusal(line: string): Finding {
   const [key = "", ...reason] = line.split(": ");
-  return finding("differs", key, `Left out, because an Ensemble refuses it: ${reason.join(": ")}`);
+  return finding("differs", key, `Omitted because an Ensemble rejects it: ${reason.join(": ")}`);
 }
 
 /** Reports the settings in which servers differ from the first one, whose values are carried. */

@@ -1,4 +1,4 @@
-/** Finds everything that would stop an import: by the operator's own checks, and by some more. */
+/** Preflight checks for an import: the operator's own, and some more. */
 import { isLoopback } from "../../base/index.ts";
 import type { QuorumConfig } from "../../wire/index.ts";
 import { CONDITIONS } from "../api/conditions.ts";
@@ -19,7 +19,7 @@ export async function findRefusals(
   for await (const found of checkImport({ servers, credentials }, signal)) {
     if ("kind" in found) findings.push(refusal(found.reason, found.message));
   }
-  // A server that does not answer cannot be told from one that is not listed.
+  // An unreachable server is indistinguishable from an unlisted one.
   const isIncomplete = findings.some(({ about }) => about === "ServersUnreachable");
   return findings.filter(({ about }) => !isIncomplete || about !== "ServersUnlisted");
 }
@@ -39,7 +39,7 @@ export function findObstacles(
   const local = lines.filter(({ addresses }) => addresses.some(({ host }) => isLoopback(host)));
   if (local.length > 0) {
     const keys = local.map(({ sid }) => `server.${sid}`).join(", ");
-    const fix = "Give these lines addresses that pods can reach.";
+    const fix = "Use addresses that pods can reach.";
     findings.push(
       finding("blocks", "Loopback", `Pods cannot reach the loopback address of ${keys}`, fix),
     );
@@ -55,8 +55,8 @@ export function findObstacles(
 
 const FIXES: Readonly<Record<string, string>> = {
   ServersUnreachable:
-    "All old servers must serve clients without TLS. Start it, or correct its address.",
-  ServersUnlisted: "Name the client addresses of all old servers.",
+    "All old servers must serve clients without TLS. Start the server, or correct its address.",
+  ServersUnlisted: "List the client addresses of all old servers.",
 };
 
 function refusal(reason: string, message: string): Finding {

@@ -16,7 +16,7 @@ import { sizeMembers, type Sizes } from "./size-members.ts";
 export interface OldEnsemble extends Members {
   /** The servers that answer, the leader first. */
   readonly servers: readonly OldServer[];
-  /** Settings that the servers' own answers lack. */
+  /** Settings that the servers' own responses lack. */
   readonly more: Settings;
   readonly hasAllSettings: boolean;
   readonly refusals: readonly Finding[];
@@ -98,7 +98,7 @@ export function planAdoption(old: OldEnsemble, { name, namespace }: Naming): Ado
   return { manifest, sizes, findings };
 }
 
-/** An address of loopback is usually a forwarded port. Pods need the one in the server's line. */
+/** A loopback address is usually a forwarded port. Pods need the one in the `server.N` line. */
 function addressForPods({ address, id }: Member, config: QuorumConfig | null): string[] {
   if (address === null) return [];
   const line = id === null ? undefined : config?.servers.get(BigInt(id));
@@ -129,38 +129,43 @@ function describeLogin(secret: string, namespace: string | undefined, isChecked:
 
 function describeNetwork(host: string): Finding {
   const fix = `The old servers must resolve names such as ${host}, and reach ports 2888 and 3888.`;
-  return finding("prepare", "network", "Pods and old servers connect to each other", fix);
+  return finding(
+    "prepare",
+    "network",
+    "Pods and old servers must be able to reach each other",
+    fix,
+  );
 }
 
 function describeGaps({ hasAllSettings }: OldEnsemble, { dataBytes }: Sizes): Finding[] {
   const settings = finding(
     "prepare",
     "spec.config",
-    "Settings may be missing, because the servers tell only some",
-    "Add --zoo-cfg with a copy of the file, and --admin-port for the flags of Java.",
+    "Settings may be missing, because the servers report only some",
+    "Add --zoo-cfg with a copy of the file, and --admin-port to read the JVM flags.",
   );
   const size = finding(
     "prepare",
     "spec.resources",
-    "The sizes assume 1 kB for each node, because no server answers 'mntr'",
+    "The sizes assume 1 kB per znode, because no server responds to 'mntr'",
     "Run this again with --admin-port, or correct them.",
   );
   return [...(hasAllSettings ? [] : [settings]), ...(dataBytes === null ? [size] : [])];
 }
 
 function describeClients(name: string, namespace: string): Finding {
-  const fix = "Give it to all clients. Then set takeOver to true.";
+  const fix = "Point all clients at it. Then set takeOver to true.";
   return finding("differs", "clients", `The new address is ${name}.${namespace}:2181`, fix);
 }
 
 function describeReplicas(voters: number, replicas: number): Finding {
-  const message = `${replicas} voters instead of ${voters}, to survive one more failure`;
+  const message = `${replicas} voters instead of ${voters}, to tolerate one more failure`;
   return finding("differs", "spec.replicas", message);
 }
 
 const OPERATIONS = finding(
   "differs",
   "monitoring",
-  "Members have no JMX and no Java flags. They log JSON, and serve Prometheus on port 7000",
+  "Members have no JMX or JVM flags. They log JSON, and serve Prometheus metrics on port 7000",
   "See 'ensemble docs operate/migration#what-is-not-carried-over'.",
 );

@@ -19,7 +19,7 @@ import { withoutPrefix } from "../api/member-keys.ts";
 
 export type Settings = ReadonlyMap<string, string>;
 
-/** Null stands for what the server does not tell. */
+/** A field is null if the server does not report it. */
 export interface OldServer {
   readonly name: string;
   readonly report: ServerReport;
@@ -104,7 +104,7 @@ async function readAdminSettings(admin: AdminAddress, isGiven: boolean) {
     askAdmin(admin, "system_properties", ask),
   ]);
   if (isGiven && !java.ok) {
-    const problem = `Cannot ask the admin server at ${formatAddress(admin)}`;
+    const problem = `Cannot query the admin server at ${formatAddress(admin)}`;
     throw new EnsembleError("notServing", `${problem}: ${escapeLine(java.message)}`);
   }
   const text = file.ok ? file.value.initial_configuration : null;
@@ -134,7 +134,7 @@ export function parseSettings(text: string, file: string): Settings {
 
 /**
  * Whether a server allows TTL nodes. It is asked to create one below a node that does not exist, so
- * nothing changes. A server without them refuses the request before it looks for the parent.
+ * nothing changes. A server without them rejects the request before it looks for the parent.
  */
 export async function allowsTtlNodes(address: ServerAddress): Promise<boolean> {
   try {
@@ -147,7 +147,7 @@ export async function allowsTtlNodes(address: ServerAddress): Promise<boolean> {
   } catch (error) {
     if (!(error instanceof ZkError)) throw error;
     if (!error.outcomeUnknown) return error.code === "noNode";
-    const problem = `Cannot tell whether ${formatAddress(address)} allows TTL nodes`;
+    const problem = `Cannot determine whether ${formatAddress(address)} allows TTL nodes`;
     throw new EnsembleError("notServing", `${problem}: no reply. Try again`, { cause: error });
   }
 }

@@ -23,7 +23,7 @@ export interface Sizes {
   readonly dataBytes: number | null;
   readonly memory: string;
   readonly volume: string;
-  /** Whether the old servers keep their log in a folder of its own. */
+  /** Whether the old servers have a separate transaction log directory. */
   readonly hasLogVolume: boolean;
 }
 
@@ -36,7 +36,7 @@ export function sizeMembers(servers: readonly OldServer[]): Sizes {
   // After failures, one member may have the watches of all.
   const watches = servers.reduce((sum, server) => sum + (server.watches ?? 0), 0);
   const memoryBytes = MEMORY_FACTOR * (EMPTY_SERVER_BYTES + treeBytes) + watches * WATCH_BYTES;
-  // The folders of servers that never purge say nothing about the need.
+  // Disk usage is no guide on servers that never purge.
   const usedBytes = most(({ settings, diskBytes }) =>
     Number(settings.get("autopurge.purgeInterval")) > 0 ? diskBytes : 0,
   );

@@ -1,4 +1,4 @@
-/** Backups and restores that a user orders: the store, the new object, and its outcome. */
+/** On-demand backups and restores: the store, the new object, and its outcome. */
 import { EnsembleError, isRecord, type Clock } from "../../base/index.ts";
 import type { KubeObject, Manifest, ResourceType } from "../../kube/index.ts";
 import { attempt } from "../../kube/user/index.ts";
@@ -18,7 +18,7 @@ export interface Outcome {
   readonly nodeCount?: number | undefined;
 }
 
-/** Leaves room for the time, and for the endings that the operator adds to the name. */
+/** Leaves room for the timestamp, and for the suffixes that the operator adds. */
 const PREFIX_LENGTH_MAX = 24;
 
 /** Returns the objects of a kind whose spec names the ensemble. */
@@ -42,7 +42,7 @@ export async function chooseStore(target: ClusterEnsemble): Promise<KubeObject> 
     stores.filter(({ metadata }) => users.some((user) => specOf(user)["store"] === metadata.name));
   let used = usedBy(await listOf(target, SCHEDULE));
   if (used.length === 0 && stores.length > 1) {
-    // The right to list backups is not needed to make one.
+    // Creating a backup must not require permission to list backups.
     const backups = await attempt(listOf(target, BACKUP));
     used = backups instanceof EnsembleError ? [] : usedBy(backups);
   }
@@ -58,7 +58,7 @@ export async function chooseStore(target: ClusterEnsemble): Promise<KubeObject> 
     throw new EnsembleError("noNode", `${place} has no ${STORE.kind}: ${fix}`);
   }
   const names = stores.map(({ metadata }) => metadata.name).join(", ");
-  const fix = `Name one with --store: ${names}. Or annotate one with ${DEFAULT_STORE}=true`;
+  const fix = `Choose one with --store: ${names}. Or annotate one with ${DEFAULT_STORE}=true`;
   throw new EnsembleError("usage", `${place} has several stores. ${fix}`);
 }
 
@@ -97,11 +97,11 @@ export function outcomeOf(object: KubeObject): Outcome {
     time,
     nodeCount,
   } = readBackupStatus(object);
-  const message = conditions?.[0]?.message ?? "No operator has seen it yet";
+  const message = conditions?.[0]?.message ?? "Not yet reconciled by an operator";
   return { name: object.metadata.name, phase, message, archive, zxid, time, nodeCount };
 }
 
-/** Stops a command whose object nobody would carry out now, but somebody might much later. */
+/** Throws if no operator is running, because one might act on the new object much later. */
 export async function requireOperator(
   target: ClusterEnsemble,
   deps: { readonly clock: Clock },

@@ -11,7 +11,7 @@ import { defaultSpec } from "../api/parse-ensemble.ts";
 import { labelsOf } from "../objects/cluster-reader.ts";
 import { ENSEMBLE } from "../objects/resources.ts";
 
-/** An ensemble, and the way to it. */
+/** An ensemble and its cluster connection. */
 export interface ClusterEnsemble {
   readonly cluster: Cluster;
   readonly name: string;
@@ -29,7 +29,7 @@ export async function findEnsemble(
 ): Promise<ClusterEnsemble> {
   const name = given?.replace(/^ens(?:embles?)?(?:\.ensemble\.dev)?\//u, "");
   if (name !== undefined && !/^[a-z][a-z0-9-]*$/u.test(name)) {
-    throw wrongValue("The name of the Ensemble", name, "lower-case letters, digits and '-'");
+    throw wrongValue("The Ensemble name", name, "lower-case letters, digits and '-'");
   }
   const cluster = Cluster.open(flags, env);
   return readTarget(cluster, name ?? (await findOnlyName(cluster)));
@@ -79,7 +79,7 @@ async function findOnlyName(cluster: Cluster): Promise<string> {
   if (names.length > 1) {
     throw new EnsembleError(
       "usage",
-      `${place} has several Ensembles. Name one: ${names.join(", ")}`,
+      `${place} has several Ensembles. Specify one: ${names.join(", ")}`,
     );
   }
   if (only !== undefined) return only;
@@ -99,7 +99,7 @@ async function namesOfPods(cluster: Cluster): Promise<string[]> {
 async function withOthers(error: EnsembleError, cluster: Cluster): Promise<EnsembleError> {
   const listed = error.code === "noNode" ? await attempt(cluster.list(ENSEMBLE)) : [];
   if (listed instanceof EnsembleError || listed.length === 0) return error;
-  return new EnsembleError("noNode", `${error.message}. It has: ${listed.map(nameOf).join(", ")}`);
+  return new EnsembleError("noNode", `${error.message}. Found: ${listed.map(nameOf).join(", ")}`);
 }
 
 function nameOf({ metadata }: KubeObject): string {

@@ -1,4 +1,4 @@
-/** Public API of `operator/inspect/`: reads and evaluates an Ensemble with a user's rights. */
+/** Public API of `operator/inspect/`: reads and evaluates an Ensemble with a user's permissions. */
 export {
   buildManifest,
   chooseStore,

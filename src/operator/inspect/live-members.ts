@@ -6,7 +6,7 @@ import type { ClusterEnsemble } from "./find-ensemble.ts";
 import type { MemberPod } from "./member-pods.ts";
 import { chooseTls, type MemberPorts } from "./reach-members.ts";
 
-/** A question takes a new tunnel through the API server and the node. */
+/** Each query opens a new tunnel through the API server and the node. */
 const ANSWER_MS_MAX = 5000;
 
 export type LiveOptions = Access & { readonly timeoutMs: number };

@@ -29,7 +29,7 @@ export interface MemberPod {
   readonly isRunning: boolean;
   readonly isReady: boolean;
   readonly restarts: number;
-  /** Whether the kernel ended the last process for lack of memory. */
+  /** Whether the last process was OOM-killed. */
   readonly wasOutOfMemory: boolean;
   /** The word that `kubectl get pods` shows, such as `CrashLoopBackOff`. */
   readonly state: string;
@@ -87,5 +87,5 @@ function explain(status: PodStatus): Explained {
   const isCrashed = state.terminated !== undefined || current.reason === "CrashLoopBackOff";
   if (!isCrashed || ended === undefined) return current;
   const cause = ended.reason === "OOMKilled" ? ", out of memory" : "";
-  return { ...current, message: `the process ended with exit code ${ended.exitCode}${cause}` };
+  return { ...current, message: `the process exited with code ${ended.exitCode}${cause}` };
 }

@@ -1,5 +1,5 @@
 /**
- * Joins three views of each member: its own answers, its pod, and the operator's last report. The
+ * Joins three views of each member: its own responses, its pod, and the operator's last report. The
  * earlier view wins. Any of them may be missing.
  */
 import { describeProblem, type Problem, type Status } from "../../diagnose/index.ts";
@@ -10,7 +10,7 @@ import type { PlacedPod } from "./cluster-state.ts";
 /** The state of a member whose node the operator reports as lost. */
 export const NODE_LOST = "node lost";
 
-/** Null stands for unknown. */
+/** Null means unknown. */
 export interface MemberRow {
   readonly pod: string;
   readonly id: number;
@@ -30,7 +30,7 @@ export interface MemberRow {
   readonly restarts: number | null;
 }
 
-/** @param pods - null if they cannot be listed. @param live - null if members cannot be asked. */
+/** @param pods - null if they cannot be listed. @param live - null if members cannot be queried. */
 export function joinMembers(
   ensemble: Ensemble,
   pods: readonly PlacedPod[] | null,
@@ -73,12 +73,12 @@ export function joinMembers(
     });
 }
 
-/** Evaluates an ensemble by its pods' probes, when the members themselves cannot be asked. */
+/** Evaluates an ensemble by its pods' probes, when the members themselves cannot be queried. */
 export function evaluateByProbes(members: readonly MemberRow[]): Pick<Status, "state" | "reason"> {
   const well = members.filter(({ isWell }) => isWell).length;
   const share = `${well} of ${members.length} members are ready`;
-  if (members.length === 0) return { state: "down", reason: "does not serve: it has no pods" };
-  if (well === 0) return { state: "down", reason: "does not serve: no member is ready" };
-  if (well < members.length) return { state: "degraded", reason: `serves, but only ${share}` };
-  return { state: "well", reason: `serves: ${share}` };
+  if (members.length === 0) return { state: "down", reason: "is not serving: it has no pods" };
+  if (well === 0) return { state: "down", reason: "is not serving: no member is ready" };
+  if (well < members.length) return { state: "degraded", reason: `is serving, but only ${share}` };
+  return { state: "well", reason: `is serving: ${share}` };
 }

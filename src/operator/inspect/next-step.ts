@@ -14,7 +14,7 @@ const DAY_MS = 86_400_000;
 
 /** What the members report themselves, and when they were asked. */
 interface Live {
-  /** The steps of `ensemble status` for alerts and for the room in memory. */
+  /** The next steps that `ensemble status` recommends for alerts and memory headroom. */
   readonly steps: readonly string[];
   readonly wallMs: number;
 }
@@ -31,7 +31,7 @@ export function chooseNextStep(
     `kubectl patch ensemble ${object} --type=merge -p '{"spec":{"${field}":false}}'`;
   const noOperator = operator?.isRunning === false ? operator.advice : null;
   const resume = state.isPaused
-    ? `The operator changes nothing while it is paused. To resume: ${turnOff("paused")}`
+    ? `Reconciliation is paused. To resume: ${turnOff("paused")}`
     : null;
   if (state.isHibernated) return noOperator ?? resume ?? `To start it: ${turnOff("hibernated")}`;
   const [ofPod = null] = (state.pods ?? []).flatMap((pod) => adviseOnPod(pod, state) ?? []);
@@ -83,17 +83,17 @@ function adviseOnMembers(
 function adviseOnPod(pod: PlacedPod, { name, namespace }: ClusterState): string | null {
   const describe = `kubectl describe pod ${pod.name} -n ${namespace}`;
   if (pod.state === "Unschedulable")
-    return `No node takes ${pod.name}. Make room for it, or uncordon a node: ${describe}`;
+    return `${pod.name} is unschedulable. Add capacity, or uncordon a node: ${describe}`;
   if (IMAGE_STATES.includes(pod.state)) {
     const fix = `Correct spec.image or spec.version: ${describe}`;
     return `The image of ${pod.name} cannot be pulled. ${fix}`;
   }
   if (!CRASH_STATES.includes(pod.state)) return null;
   if (pod.wasOutOfMemory) {
-    return `${pod.name} runs out of memory. Raise spec.resources.limits.memory`;
+    return `${pod.name} ran out of memory. Raise spec.resources.limits.memory`;
   }
   const logs = `kubectl ensemble logs ${name} -n ${namespace} --level error`;
-  return `${pod.name} crashes. Its log has the cause: ${logs}`;
+  return `${pod.name} is crashing. Check its log: ${logs}`;
 }
 
 function adviseOnConditions({ conditions, name, namespace }: ClusterState): string | null {
@@ -122,11 +122,11 @@ function adviseOnConditions({ conditions, name, namespace }: ClusterState): stri
 /** An operator that fails at its work writes no status for the newest spec. */
 function adviseOnOperator({ isStatusOld }: ClusterState): string | null {
   if (!isStatusOld) return null;
-  const look = "If this lasts, see 'ensemble runbook EnsembleOperatorFails'";
-  return `Wait for the operator, which has not handled the newest spec. ${look}`;
+  const look = "If this persists, see 'ensemble runbook EnsembleOperatorFails'";
+  return `Wait for the operator, which has not reconciled the latest spec. ${look}`;
 }
 
-/** No condition that speaks against the ensemble ends in "nothing to do". */
+/** The fallback, so that an unhealthy condition never results in "nothing to do". */
 function adviseOnRest({ conditions }: ClusterState): string | null {
   const open =
     findFault(conditions) ??
@@ -139,19 +139,19 @@ function meaningOf({ type, reason, message }: Condition): string {
   return `${row?.meaning.replaceAll("`", "") ?? reason} (${message})`;
 }
 
-/** The operator waits for the data of a first restore, also if that is refused. */
+/** The operator keeps waiting for a bootstrap restore, even a rejected one. */
 function adviseOnBootstrap({ backups, name, namespace }: ClusterState): string | null {
   const first = backups?.restores.find((restore) => restore.name === `${name}-bootstrap`);
   if (first?.phase !== "Refused") return null;
   const edit = `kubectl edit ensemblerestore ${first.name} -n ${namespace}`;
-  return `The restore of the first data is refused. Change it as its message says: ${edit}`;
+  return `The bootstrap restore was rejected. See its status message and correct it: ${edit}`;
 }
 
 function adviseOnBackups(state: ClusterState): string | null {
   const broken = state.backups?.schedules.find(
     ({ phase }) => phase === "NotArchiving" || phase === "Refused",
   );
-  return broken === undefined ? null : `Nothing is archived: ${describeCommand(broken, state)}`;
+  return broken === undefined ? null : `Not archiving: ${describeCommand(broken, state)}`;
 }
 
 function adviseOnArchivers(state: ClusterState, wallMs: number): string | null {
@@ -159,14 +159,14 @@ function adviseOnArchivers(state: ClusterState, wallMs: number): string | null {
   // An archiver that crashes stays in this phase.
   const starting = schedules.find(({ phase }) => phase === "Starting");
   if (starting !== undefined) {
-    return `Nothing is archived yet. If this lasts: ${describeCommand(starting, state)}`;
+    return `Nothing is archived yet. If this persists: ${describeCommand(starting, state)}`;
   }
   const unproven = schedules.find(({ phase, lastVerifiedTime, creationTime }) => {
     const ageMs = wallMs - Date.parse(lastVerifiedTime ?? creationTime ?? "");
     return phase === "Archiving" && ageMs > LIMITS.drillDays * DAY_MS;
   });
   if (unproven === undefined) return null;
-  return `No drill has succeeded for ${LIMITS.drillDays} days: ${describeCommand(unproven, state)}`;
+  return `No restore test passed in ${LIMITS.drillDays} days: ${describeCommand(unproven, state)}`;
 }
 
 function describeCommand({ name }: ScheduleState, { namespace }: ClusterState): string {

@@ -26,7 +26,7 @@ export async function findOperator(
     const ageMs = wallMs - Date.parse(String(object.metadata["creationTimestamp"]));
     if (ageMs < FIRST_ANSWER_MS_MAX) return { isRunning: null, lease };
     const look = "kubectl get pods -A -l app.kubernetes.io/name=ensemble-operator";
-    const advice = `No operator has seen this Ensemble. Does one watch its namespace? ${look}`;
+    const advice = `Never reconciled. Check that an operator watches this namespace: ${look}`;
     return { isRunning: false, lease, advice };
   }
   const { namespace = cluster.namespace, name } = nameOf(lease);
@@ -37,6 +37,6 @@ export async function findOperator(
   if (isHeld && wallMs - Date.parse(record.renewTime) < SILENCE_MS_MAX) {
     return { isRunning: true, lease };
   }
-  const advice = `The operator does not run. Look at it: kubectl get deploy,pods -n ${namespace}`;
+  const advice = `The operator is not running. Check: kubectl get deploy,pods -n ${namespace}`;
   return { isRunning: false, lease, advice };
 }

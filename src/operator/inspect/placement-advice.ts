@@ -4,7 +4,7 @@ import { WAITS_FOR_ROOM } from "../plan/node-conditions.ts";
 import type { ClusterState } from "./cluster-state.ts";
 import { NODE_LOST, type MemberRow } from "./member-rows.ts";
 
-/** Returns the condition that reports a majority in one place; undefined if there is none. */
+/** Returns the condition that reports a majority in one failure domain, if any. */
 export function findCrowding(conditions: readonly Condition[]): Condition | undefined {
   return conditions.find(
     ({ reason }) => reason === "MajorityOnNode" || reason === "MajorityInZone",
@@ -27,7 +27,7 @@ export function adviseOnLostNode(
   return `Bring back ${back}, or replace its member now: ${moveCommand(state, lost)}`;
 }
 
-/** Returns the step for a majority in one place; null if there is none. */
+/** Returns the step for a majority in one failure domain; null if there is none. */
 export function adviseOnCrowding(
   state: ClusterState,
   members: readonly MemberRow[],
@@ -39,9 +39,9 @@ export function adviseOnCrowding(
   const [crowd = []] = [...Map.groupBy(voters, (member) => member[place]).values()].sort(
     (a, b) => b.length - a.length,
   );
-  // Without the right to read Nodes, only the condition's message names the members.
+  // Without permission to read Nodes, only the condition's message names the members.
   const { pod } = crowd.findLast(({ role }) => role !== "leader") ?? { pod: "POD" };
-  // Without room, a move copies all data and crowds the same place or another.
+  // Without a free node or zone, a move copies all data and still leaves a co-located majority.
   return (
     `Bring back or add a ${place} without a voter. If no member then moves there by itself, ` +
     `run: ${moveCommand(state, { pod })}`

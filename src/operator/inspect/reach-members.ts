@@ -1,6 +1,6 @@
 /**
- * Reaches the members of an ensemble by forwarded ports. Kubernetes encrypts the way to the node,
- * so connections are plain where members accept that. They work even with expired certificates.
+ * Connects to members by port forwarding. Kubernetes encrypts the tunnel to the node, so
+ * connections are plaintext where members allow it. They work even with expired certificates.
  */
 import type { Member } from "../../admin/index.ts";
 import { EnsembleError } from "../../base/index.ts";
@@ -14,7 +14,7 @@ import type { MemberPod } from "./member-pods.ts";
 
 const HOST = "127.0.0.1";
 
-/** Opens the ports of each pod once, also for commands that look again and again. */
+/** Forwards each pod port once, even for commands that poll. */
 export class MemberPorts {
   readonly #target: ClusterEnsemble;
   readonly #ports = new Map<string, Promise<number>>();
@@ -39,7 +39,7 @@ export class MemberPorts {
     return Promise.all(members);
   }
 
-  /** Returns the port of loopback that leads to a port of a pod. */
+  /** Returns the loopback port that forwards to a pod's port. */
   open(pod: string, port: number): Promise<number> {
     const key = `${pod}:${port}`;
     const local = this.#ports.get(key) ?? forwardPort(this.#target.cluster, pod, port);
@@ -47,7 +47,7 @@ export class MemberPorts {
     return local;
   }
 
-  /** Without this check, a missing right would look like members that hang up. */
+  /** Without this check, a missing permission would look like members that hang up. */
   async #check(pods: readonly MemberPod[]): Promise<void> {
     if (this.#isAllowed || pods.length === 0) return;
     const { cluster } = this.#target;
@@ -66,7 +66,7 @@ export function requireRunning(
   if (pods.some(({ isRunning }) => isRunning)) return;
   const states = pods.map((pod) => `${pod.name} is ${pod.state}`).join(", ") || "it has no pods";
   const why = ensemble.spec.hibernated ? "it is hibernated" : states;
-  const message = `No member of ${name} runs: ${why}. See 'kubectl ensemble status'`;
+  const message = `No member of ${name} is running: ${why}. See 'kubectl ensemble status'`;
   throw new EnsembleError("notServing", message);
 }
 
@@ -88,7 +88,7 @@ export async function chooseTls(
   if (hasCertificate || rules?.clientAuthentication !== "Need") return { ...tls, ca, ...given };
   const secret = await attempt(cluster.get(SECRET, memberTlsName(ensemble)));
   if (secret instanceof EnsembleError) {
-    const fix = "The members demand a certificate: give yours with --tls-cert";
+    const fix = "The members require a client certificate: pass --tls-cert";
     throw new EnsembleError(secret.code, `${secret.message}. ${fix}`);
   }
   const pem = secretEntry(secret, tlsEntries("client").key);

@@ -18,7 +18,7 @@ export interface EnsembleStatus
   readonly time: string;
   /** The pod that leads. */
   readonly leader: string | null;
-  /** So many more voters may fail; null if the members cannot be asked. */
+  /** How many more voter failures it tolerates; null if the members cannot be queried. */
   readonly mayFail: number | null;
   readonly members: readonly MemberRow[];
   /** What could not be read, and why. */
@@ -45,7 +45,7 @@ export async function readStatus(
     pods?.some(({ isRunning }) => isRunning) === true &&
     target.ensemble.status?.phase !== "Importing";
   const asked = canAsk ? await unavailable.try(ask(pods)) : null;
-  // The pods' probes may tell what the members do not tell this caller.
+  // Fall back to the readiness probes if the members do not report their state to this caller.
   if (asked?.state === "unknown") unavailable.add(`The ensemble ${asked.reason}`);
   const live = asked?.state === "unknown" ? null : asked;
   const members = joinMembers(target.ensemble, pods, live);

@@ -50,7 +50,7 @@ export class Redactor {
     const entries = Object.entries(value).filter(([key]) => key !== LAST_APPLIED);
     return Object.fromEntries(
       entries.map(([key, inner]: [string, unknown]) => {
-        // Webhooks add containers and variables, whose names tell nothing.
+        // Webhooks inject variables whose names do not reveal whether they are secret.
         if (field === "env" && key === "value") return [key, HIDDEN];
         const isSetting = field === "config" || field === "annotations";
         return [key, isSetting ? this.#setting(key, String(inner)) : this.#walk(inner, key)];

@@ -16,7 +16,7 @@ const OWN_CONTAINERS = [MEMBER_CONTAINER, BACKUP_CONTAINER, "operator"];
 const LINES_MAX = 50_000;
 const ANSWER_MS_MAX = 10_000;
 
-/** The pages of a member. None of them has data of nodes. */
+/** A member's HTTP endpoints. None of them returns znode data. */
 const PAGES = [
   ["metrics.txt", MEMBER_PORTS.metrics, "/metrics"],
   ["state.json", MEMBER_PORTS.admin, "/commands/member_state"],
@@ -46,7 +46,7 @@ export async function readLogs(
     .filter(({ kind }) => kind === POD.kind)
     .flatMap((pod) => {
       const { containerStatuses = [] } = statusOf(pod);
-      // Nobody knows what the containers of webhooks log.
+      // Skip injected sidecars, whose logs may contain secrets.
       const own = containerStatuses.find(({ name }) => OWN_CONTAINERS.includes(name));
       const hasRun = (own?.state?.running ?? own?.state?.terminated) !== undefined;
       const hasRunBefore = own?.lastState?.terminated !== undefined;
@@ -80,7 +80,7 @@ export async function readPages(
         const { body } = await fetch(url, { signal, redirect: "error" });
         return [`members/${name}/${file}`, await readAnswer(body)];
       } catch (cause) {
-        throw new EnsembleError("notServing", `${name} does not answer at ${path}`, { cause });
+        throw new EnsembleError("notServing", `${name} did not respond at ${path}`, { cause });
       }
     }),
   );

@@ -4,7 +4,7 @@ import type { Condition } from "../api/conditions.ts";
 
 type Verdict = Pick<Status, "state" | "reason">;
 
-/** `fault`: the ensemble is not well. `note`: it is, but something changes or needs a look. */
+/** `fault`: the ensemble is unhealthy. `note`: it is healthy, but changing or in need of review. */
 type Weight = "fault" | "note" | "fine";
 
 /** The reasons, besides those of Degraded and Stalled, that contradict "well". */
@@ -22,7 +22,7 @@ export function weigh({ type, status, reason }: Condition): Weight {
   return status === "True" || type === "ScaleAllowed" || isChosen ? "fine" : "note";
 }
 
-/** Returns the condition that tells best why the ensemble is not well; undefined if none does. */
+/** Returns the condition that best explains why the ensemble is unhealthy, if any. */
 export function findFault(conditions: readonly Condition[]): Condition | undefined {
   const faults = conditions.filter((condition) => weigh(condition) === "fault");
   return faults.find(({ type }) => type === "Degraded") ?? faults[0];

@@ -15,9 +15,9 @@ export type EnsembleEvent =
   | { readonly kind: "quorumLost" }
   /** No quorum has served for some time. */
   | { readonly kind: "stillWaiting" }
-  /** Everything is as wanted, and the members are not the same as before. */
+  /** The ensemble matches its spec, with a new membership. */
   | { readonly kind: "membersChanged"; readonly members: readonly MemberReport[] }
-  /** All members use other settings than before, without a restart. */
+  /** All members have reloaded their settings, without a restart. */
   | { readonly kind: "settingsTakenUp" }
   /** Something that is correct, but that the user may not expect. */
   | { readonly kind: "note"; readonly text: string }
@@ -83,7 +83,7 @@ export class Announcer {
 
   #updateWithout(nowMs: number): void {
     this.#servingSinceMs = null;
-    // An idle ensemble is looked at seldom, so the time since the last look proves nothing.
+    // An idle ensemble is polled rarely, so the time since the last poll proves nothing.
     this.#missingSinceMs ??= nowMs;
     if (this.#isAnnounced && nowMs - this.#missingSinceMs >= QUORUM_GRACE_MS) {
       this.#isAnnounced = false;

@@ -13,12 +13,12 @@ export interface PortPatience {
   readonly onWait: (reason: string) => void;
 }
 
-/** Members of a killed run may hand over the leadership before they end. */
+/** Members of a killed run may transfer leadership before they exit. */
 const ORPHANS_GONE_MS = 12_000;
-/** Linux keeps a port for a minute after its connection. */
+/** Linux keeps a closed connection's port in TIME_WAIT for a minute. */
 const CONNECTION_GONE_MS = 65_000;
 const POLL_MS = 200;
-/** A shorter wait is not worth a line. */
+/** A shorter wait is not reported. */
 const QUIET_MS = 1_000;
 
 /**

@@ -1,7 +1,7 @@
 /**
- * Carries out one action of the planner with processes and folders, based on the observation that
- * led to it. Nobody else manages the folder, so what was observed there still holds. Members are
- * asked on the condition that what they reported still holds.
+ * Executes one planner action on processes and directories, based on the observation that led to
+ * it. The directory is locked, so what was observed there still holds. Requests to members are
+ * conditional on the state that they reported.
  */
 import { randomUUID } from "node:crypto";
 import type { EnsembleAction } from "../plan/ensemble-action.ts";

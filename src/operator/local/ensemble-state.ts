@@ -1,5 +1,5 @@
 /**
- * The recorded state of a local ensemble, kept in `ensemble.json` in its folder. It has what the
+ * The recorded state of a local ensemble, kept in `ensemble.json` in its directory. It has what the
  * operator on Kubernetes keeps in the status of the object, and also the last known membership and
  * the ports of each member. Files of version 1 (before 0.1.0), which has only the number of
  * members, are converted when they are read.

@@ -1,7 +1,6 @@
 /**
- * Explains to users why a member, as far as its operator knows, does not take part. The explanation
- * comes from the member itself. If the member cannot be asked, the explanation says who answers in
- * its place. It is used only when a start takes long.
+ * Explains why a member has not joined, when startup is slow. The reason comes from the member
+ * itself. If it is unreachable, the explanation says what responds on its port instead.
  */
 import { array, is, object, string } from "valibot";
 import { askCommand, askPage, askServer, type AdminAddress } from "../../admin/index.ts";
@@ -17,18 +16,18 @@ export async function explainMember(
   member: MemberPlace,
   ensembleUid: string | null,
 ): Promise<string | null> {
-  if (member.pid === null) return "It does not run";
+  if (member.pid === null) return "It is not running";
   const admin = addressOf(member.adminAddress);
   const state = await askCommand(admin, "member_state", {});
   if (!state.ok) {
-    const who = state.code === "badAnswer" ? "another program" : "nobody";
-    return explainSilence(member, `${who} answers there`);
+    const who = state.code === "badAnswer" ? "another program" : "nothing";
+    return explainSilence(member, `${who} responds there`);
   }
   const { server_id: sid, ensemble_id: uid } = state.value;
   const isOther = sid !== member.id || (typeof uid === "string" && uid !== ensembleUid);
-  if (isOther) return explainSilence(member, "a server of another ensemble answers there");
+  if (isOther) return explainSilence(member, "a server of another ensemble responds there");
   const answer = await askPage(admin, "/readyz", {});
-  if (!answer.ok) return "It does not answer";
+  if (!answer.ok) return "It is not responding";
   const { body } = answer.value;
   return is(readiness, body) ? body.causes.map(({ message }) => message).join("; ") : null;
 }
@@ -41,7 +40,7 @@ async function explainSilence(
   const answer = await askServer(addressOf(clientAddress));
   const mode = answer.ok ? answer.value.mode : null;
   const who = mode === null ? "It" : `It serves clients as ${mode}, but`;
-  return `${who} cannot be asked at ${adminAddress}: ${reason}`;
+  return `${who} is unreachable at ${adminAddress}: ${reason}`;
 }
 
 function addressOf(text: string): AdminAddress {

@@ -1,7 +1,7 @@
 /**
  * The files that members start from, in place of a ConfigMap: the settings, the lines of all
  * members, and, while the ensemble forms, who may form it. Each member has its own copy, because
- * ports and folders differ.
+ * ports and directories differ.
  */
 import { rmSync } from "node:fs";
 import {
@@ -93,7 +93,7 @@ function renderVariables({ env }: ChildDecisions): string | null {
   return `${JSON.stringify(variables)}\n`;
 }
 
-/** Returns the lines of all members, including those that have yet to join. */
+/** Returns the `server.N` lines of all members, including those that have yet to join. */
 function renderLines(folder: LocalFolder, committed: Membership | null): string {
   const { membership, sizes } = folder.state;
   return [...rolesOf(sizes, committed ?? membership)]

@@ -1,8 +1,8 @@
 /**
- * The process of the web console beside a local ensemble. Nothing that happens to it reaches the
- * members. It reads its orders from standard input, one JSON line each, so that no secret is on a
- * command line or in a file. It stops when that input ends, and so also when `ensemble up` is
- * killed. Like a member, it runs in its own session, out of the reach of Ctrl-C.
+ * The web console process of a local ensemble. Its failures never affect the members. It reads its
+ * configuration from standard input as JSON lines, so that no secret is on a command line or in a
+ * file. It exits at EOF, and so also when `ensemble up` is killed. Like a member, it runs in its
+ * own session, out of the reach of Ctrl-C.
  */
 import { spawn, type ChildProcessWithoutNullStreams } from "node:child_process";
 import { randomBytes } from "node:crypto";
@@ -28,7 +28,7 @@ export type ConsoleEvent =
   | { readonly kind: "consoleListens"; readonly address: string }
   | ({
       readonly kind: "consoleFailed";
-      /** The last line of its errors; null if it printed none. */
+      /** Its last line on stderr; null if it printed none. */
       readonly lastWords: string | null;
       readonly hasListened: boolean;
       readonly willRestart: boolean;

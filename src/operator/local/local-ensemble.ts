@@ -1,8 +1,8 @@
 /**
  * Runs an ensemble on this machine: the local adapter of the planner. In each pass it observes
- * processes, folders and the reports of members, asks the planner for the next action, and carries
- * it out. It repeats this until the ensemble is stopped. The specification may change meanwhile.
- * Events go to a listener, which decides what to print.
+ * processes, directories and the reports of members, asks the planner for the next action, and
+ * carries it out. It repeats this until the ensemble is stopped. The specification may change
+ * meanwhile. Events go to a listener, which decides what to print.
  */
 import { randomBytes } from "node:crypto";
 import { toError, type Clock } from "../../base/index.ts";
@@ -63,7 +63,7 @@ const AFTER_ACTION_MS = 20;
 const AFTER_REFUSAL_MS = 2_000;
 /** Pause while waiting for something that only members can report. */
 const POLL_MS = 100;
-/** Pause while everything is as wanted. The end of a process is noticed at once regardless. */
+/** Pause while the ensemble matches its spec. A process exit is noticed at once regardless. */
 const IDLE_MS = 1_000;
 /** How long a change of leader may leave the ensemble without a quorum. */
 const MOMENT_MS = 4_000;
@@ -127,7 +127,7 @@ export class LocalEnsemble {
   }
 
   /**
-   * Opens the folder and claims the ports, but starts nothing yet. Leaves nothing behind if it
+   * Opens the directory and claims the ports, but starts nothing yet. Leaves nothing behind if it
    * fails.
    *
    * @throws FileError, PortError, or OperatorError LOCKED or UNSUPPORTED_CHANGE.
@@ -143,7 +143,7 @@ export class LocalEnsemble {
   }
 
   /**
-   * Runs the ensemble until `stop()` has taken effect, then releases the folder.
+   * Runs the ensemble until `stop()` has taken effect, then releases the directory.
    *
    * @throws OperatorError when the ensemble cannot run, after every member has been stopped.
    */
@@ -175,7 +175,7 @@ export class LocalEnsemble {
     if (ensemble.metadata.name !== name || ensemble.metadata.namespace !== namespace) {
       throw new OperatorError(
         "UNSUPPORTED_CHANGE",
-        `metadata: expected '${namespace}/${name}', because an ensemble keeps its name, found ` +
+        `metadata: expected '${namespace}/${name}', because the name is immutable, found ` +
           `'${ensemble.metadata.namespace}/${ensemble.metadata.name}'`,
       );
     }
@@ -195,7 +195,7 @@ export class LocalEnsemble {
     this.#processes.kill();
   }
 
-  /** `user:password` with which the members grant everything, during this run. */
+  /** The superuser's `user:password` for this run. */
   get operatorLogin(): string {
     return operatorCredentials(this.#adminPassword);
   }

@@ -7,10 +7,10 @@ import { findFileProblems, needsOf, type MemberFile } from "../member-file-probl
 
 export function findLocalFile(path: string): MemberFile {
   if (!isAbsolute(path)) {
-    return { kind: "missing", why: `expected a path that begins with '/', found '${path}'` };
+    return { kind: "missing", why: `expected an absolute path, found '${path}'` };
   }
   try {
-    // A keytab is no text, but only has to exist.
+    // A keytab is binary, but only has to exist.
     return { kind: "found", text: toUtf8(readUserBytes(path)).toString() };
   } catch (error) {
     return { kind: "missing", why: `${path} cannot be read (${whyUnread(error)})` };

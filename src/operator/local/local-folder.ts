@@ -1,5 +1,5 @@
 /**
- * The folder of a local ensemble while this process manages it: locked, with free ports chosen,
+ * The directory of a local ensemble while this process manages it: locked, with free ports chosen,
  * with the recorded state of the ensemble, and with the data of its members. Opening it either
  * succeeds or leaves no trace.
  */
@@ -27,10 +27,10 @@ import { newEnsembleState, readEnsembleState, writeEnsembleState } from "./ensem
 import type { EnsembleState } from "./ensemble-state.ts";
 import { memberPaths, type MemberPaths } from "./member-files.ts";
 
-/** The ensemble to open the folder for, and its options. */
+/** The ensemble to open the directory for, and its options. */
 export interface LocalFolderOptions {
   readonly ensemble: Ensemble;
-  /** The ensemble's folder; created when it does not exist. */
+  /** The ensemble's directory; created when it does not exist. */
   readonly folder: string;
   /** First client port; 0 for any in a new ensemble; null for the recorded ones, or from 2181. */
   readonly clientPortBase: number | null;
@@ -156,8 +156,8 @@ export class LocalFolder {
   }
 
   /**
-   * Returns the data folders of all present and former members, in place of volume claims. The
-   * folders need no marks of their owner, because the recorded state lies beside them.
+   * Returns the data directories of all present and former members, in place of volume claims. The
+   * directories need no marks of their owner, because the recorded state lies beside them.
    */
   findClaims(): Map<number, ObservedClaim> {
     const { phase, ensembleUid } = this.#state;
@@ -190,7 +190,7 @@ export class LocalFolder {
     }
   }
 
-  /** Releases the folder and its ports. */
+  /** Releases the directory and its ports. */
   close(): void {
     this.#claims.close();
     this.#lock.release();
@@ -220,7 +220,7 @@ function removeCreated(folder: string, topmost: string, wasLocked: boolean): voi
   }
 }
 
-/** Returns what distinguishes a folder from a later one of the same name; null if there is none. */
+/** Returns the inode, which distinguishes a directory from a recreated one; null if missing. */
 function inodeOf(folder: string): string | null {
   try {
     return String(statSync(folder).ino);
@@ -262,7 +262,7 @@ function basesOf(options: LocalFolderOptions): PortBases {
 /**
  * Takes the lock of `folder`, which must exist, for this process.
  *
- * @throws OperatorError LOCKED when another process holds it; FILE_ACCESS when the folder cannot
+ * @throws OperatorError LOCKED when another process holds it; FILE_ACCESS when the directory cannot
  * be written.
  */
 export function lockEnsembleFolder(folder: string): FolderLock {
@@ -273,7 +273,7 @@ export function lockEnsembleFolder(folder: string): FolderLock {
     const who = error.pid === null ? "" : ` (process ${error.pid})`;
     throw new OperatorError(
       "LOCKED",
-      `Cannot use ${folder}: another 'ensemble up'${who} runs this ensemble`,
+      `Cannot use ${folder}: another 'ensemble up'${who} is running this ensemble`,
     );
   }
 }

@@ -19,7 +19,7 @@ export type MemberEvent =
   | { readonly kind: "memberStarted"; readonly id: number; readonly pid: number | null }
   | { readonly kind: "memberStopping"; readonly id: number }
   | { readonly kind: "memberStopped"; readonly id: number }
-  /** The process ended without being asked to. */
+  /** The process exited unexpectedly. */
   | ({
       readonly kind: "memberFailed";
       readonly id: number;
@@ -171,7 +171,7 @@ export class LocalMember {
     this.#changedAtMs = this.#options.clock.monotonicMs();
   }
 
-  /** Stops its process for a new one, which need not pause because of earlier failures. */
+  /** Restarts its process, resetting the crash backoff. */
   replace(): void {
     this.#failures = 0;
     if (this.isRunning) this.stop();
@@ -190,7 +190,7 @@ export class LocalMember {
     return readTextIfExists(this.#options.paths.settingsFile);
   }
 
-  /** Returns what a process takes up only when it starts. */
+  /** Returns the settings that take effect only on restart. */
   #readRestartPart(): string | null {
     const settings = this.#readSettings();
     if (settings === null) return null;
@@ -215,7 +215,7 @@ export class LocalMember {
   }
 }
 
-/** Returns the last line of output. A member whose disk is full cannot write down why it ends. */
+/** Returns the last line of output. A member whose disk is full cannot log why it exited. */
 function findLastWords({ consoleFile, folder }: MemberPaths): string | null {
   const words = lastConsoleLine(consoleFile);
   if (words !== null || !isDiskFull(folder)) return words;

@@ -2,16 +2,16 @@
  * The paths and contents of one local member's files. `ensemble member` creates the configuration
  * of its server from them, like in a pod, where they are mounted. This code writes nothing.
  *
- *     <ensemble folder>/ensemble.json       the recorded state (ensemble-state.ts)
- *     <ensemble folder>/lock                the process that manages the folder (folder-lock.ts)
- *     <ensemble folder>/web-console.log     the changes made in the web console
- *     <ensemble folder>/member-N/zoo.cfg    the settings, from the specification
- *     <ensemble folder>/member-N/members    the lines of all members
- *     <ensemble folder>/member-N/founders   who may form the ensemble, only while it forms
- *     <ensemble folder>/member-N/env.json   the variables of the specification, if it has any
- *     <ensemble folder>/member-N/data/      the server's dataDir
- *     <ensemble folder>/member-N/server.log its log, as JSON lines
- *     <ensemble folder>/member-N/console.log what else it printed since its last start
+ *     <ensemble dir>/ensemble.json       the recorded state (ensemble-state.ts)
+ *     <ensemble dir>/lock                the process that manages the directory (folder-lock.ts)
+ *     <ensemble dir>/web-console.log     the changes made in the web console
+ *     <ensemble dir>/member-N/zoo.cfg    the settings, from the specification
+ *     <ensemble dir>/member-N/members    the lines of all members
+ *     <ensemble dir>/member-N/founders   who may form the ensemble, only while it forms
+ *     <ensemble dir>/member-N/env.json   the variables of the specification, if it has any
+ *     <ensemble dir>/member-N/data/      the server's dataDir
+ *     <ensemble dir>/member-N/server.log its log, as JSON lines
+ *     <ensemble dir>/member-N/console.log what else it printed since its last start
  */
 import { join } from "node:path";
 import { assertDefined, formatHost } from "../../base/index.ts";
@@ -35,7 +35,7 @@ export interface MemberPaths {
   readonly consoleFile: string;
 }
 
-/** Returns the paths of member `id` below the ensemble's folder. */
+/** Returns the paths of member `id` below the ensemble's directory. */
 export function memberPaths(ensembleFolder: string, id: number): MemberPaths {
   const folder = join(ensembleFolder, `member-${id}`);
   const dataFolder = join(folder, "data");

@@ -1,7 +1,7 @@
 /**
- * Builds the planner's observation from processes, folders and the reports of members. A process
- * counts as a pod, and a data folder as a claim. It starts, stops and writes nothing, and decides
- * nothing.
+ * Builds the planner's observation from processes, directories and the reports of members. A
+ * process counts as a pod, and a data directory as a claim. It starts, stops and writes nothing,
+ * and decides nothing.
  */
 import { dialledHost } from "../../system/ports/index.ts";
 import { findFileProblems, needsOf } from "../member-file-problems.ts";
@@ -35,7 +35,7 @@ export interface LocalObservation {
   readonly target: EnsembleTarget;
 }
 
-/** Observes processes, folders and members. */
+/** Observes processes, directories and members. */
 export async function observeLocal(
   source: Observable,
   signal: AbortSignal,
@@ -62,7 +62,7 @@ export async function observeLocal(
       isSettled: true,
       isFounding: isFounding(folder),
       sizes: processes.sizes,
-      // Folders have no size that could be too small.
+      // Directories have no size that could be too small.
       outgrown: [],
     },
     committed,

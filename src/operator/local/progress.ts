@@ -28,24 +28,24 @@ export function describeProgress({ action }: EnsembleStep): Progress | null {
     case "transferLeadership":
       return {
         reason: "LeadershipMoved",
-        note: `member ${action.to} leads in place of member ${action.from}`,
+        note: `leadership transferred from member ${action.from} to member ${action.to}`,
       };
     case "shedClients":
-      return { reason: "ClientsMoved", note: `member ${action.sid} sent some clients to others` };
+      return { reason: "ClientsMoved", note: `member ${action.sid} shed some clients` };
     case "deletePod":
       return {
         reason: action.reason,
-        note: `member ${action.sid} is restarted`,
+        note: `restarting member ${action.sid}`,
       };
     case "deleteClaim":
       return { reason: "VolumeDeleted", note: `${action.name} was deleted` };
     case "recordSasl":
       return {
         reason: "SaslChanged",
-        note: `SASL between the members is at step ${action.saslStep} of 3`,
+        note: `quorum SASL is at step ${action.saslStep} of 3`,
       };
     default:
-      // Records, and changes of size, which the lines about processes show.
+      // State records are not reported, and resizes show as process starts and stops.
       return null;
   }
 }

@@ -149,17 +149,17 @@ test("a move restarts the leader last, and stops the old servers after the take-
     "Creating new",
     "Creating Secret",
     "Annotating the Service zk",
-    "Changing the template of the old pods",
+    "Updating the old pod template",
     ...["zk-1", "zk-2", "zk-0"].flatMap((pod) => [`${pod} is next`, `Restarting ${pod}`]),
-    "All members have all data",
-    "The members take the votes",
+    "All members are in sync",
+    "Promoting the members to voters",
     "Stopping the old servers",
     ...["zk-0", "zk-1", "zk-2"].map((pod) => `Stopping ${pod}`),
     "Deleting Secret",
-    "Restoring the template of the old pods",
+    "Restoring the old pod template",
     "The old servers have stopped",
   ]);
-  expect(model.run("Cancelled").reason).toContain("past the step without return");
+  expect(model.run("Cancelled").reason).toContain("past the point of no return");
 });
 
 test("commands that overtake each other keep a quorum, and end the move or undo it", () => {
@@ -198,14 +198,17 @@ test("a pod that does not serve holds up the restart of the others, but not its 
   model.pods[2]!.isUp = false;
   expect(model.look("Complete").step.reason).toBe("zk-2 is next");
   model.pods[2]!.has = "prepared";
-  expect(model.look("Complete").step).toEqual({ kind: "wait", reason: "zk-2 must serve" });
+  expect(model.look("Complete").step).toEqual({ kind: "wait", reason: "zk-2 is not serving yet" });
 });
 
 test("nothing is taken over until the operator has shown that it can keep the pods' names", () => {
   const model = new Model();
   model.run("Joined");
   const step = nextStep("Complete", { ...model.state(), podNames: "missing" });
-  expect(step).toEqual({ kind: "wait", reason: "The operator must create the EndpointSlice new." });
+  expect(step).toEqual({
+    kind: "wait",
+    reason: "The operator has yet to create EndpointSlice new.",
+  });
 });
 
 test("the old servers run until clients have forgotten their addresses", () => {

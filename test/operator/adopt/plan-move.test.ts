@@ -250,7 +250,7 @@ test("a program that would take changes back blocks the move, and so does not kn
   expect(await find(pravega)).toBe("");
   expect(await find(pravega, Promise.resolve([operator]))).toContain("runs as prod/op");
   expect(await find(pravega, Promise.reject(new EnsembleError("notAllowed", "No")))).toContain(
-    "Cannot tell",
+    "Cannot determine",
   );
   expect(await find({ labels: { "helm.toolkit.fluxcd.io/name": "zk" } })).toContain("Flux");
   expect(await find({ ownerReferences: [{ kind: "Stack", name: "a" }] })).toContain("Stack a");

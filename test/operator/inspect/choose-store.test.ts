@@ -47,7 +47,7 @@ describe("The store for a backup that names none", () => {
   });
 
   test("is not guessed when several fit", async () => {
-    const advice = "shop has several stores. Name one with --store: near, far";
+    const advice = "shop has several stores. Choose one with --store: near, far";
     await expect(choose(two)).rejects.toThrow(advice);
     await expect(choose([store("near", "true"), store("far", "true")])).rejects.toThrow(advice);
   });

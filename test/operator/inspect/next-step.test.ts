@@ -55,7 +55,7 @@ test("a healthy ensemble needs nothing", () => {
 test.each([
   [
     { conditions: [{ type: "PodScheduled", status: "False", reason: "Unschedulable" }] },
-    "No node takes zk-2",
+    "zk-2 is unschedulable",
   ],
   [container({ waiting: { reason: "ImagePullBackOff" } }), "The image of zk-2 cannot be pulled"],
   [crashing("Error"), "kubectl ensemble logs zk -n prod --level error"],

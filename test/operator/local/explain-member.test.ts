@@ -56,14 +56,14 @@ describe("explainMember()", () => {
     expect(await explain(none, address)).toBe("It looks; The disk is full");
     const serving = await admin({ [state]: own, "/readyz": { status: "ok" } });
     expect(await explain(none, serving)).toBeNull();
-    expect(await explain(none, address, null)).toBe("It does not run");
+    expect(await explain(none, address, null)).toBe("It is not running");
   });
 
   test("takes IPv6 addresses", async () => {
     const address = (await nobody()).replace("127.0.0.1", "[::ffff:127.0.0.1]");
     const connect = vi.spyOn(Socket.prototype, "connect");
     onTestFinished(() => connect.mockRestore());
-    expect(await explain(address, address)).toContain("nobody answers");
+    expect(await explain(address, address)).toContain("nothing responds");
     // The machine may lack IPv6, so only the attempts are checked.
     const dialled = { host: "::ffff:127.0.0.1", port: Number(address.split(":").at(-1)) };
     expect(connect.mock.calls.flat(2)).toContainEqual(expect.objectContaining(dialled));
@@ -73,12 +73,12 @@ describe("explainMember()", () => {
     const [clients, none] = [await follower(), await nobody()];
     const other = await admin({ [state]: { ...ANSWER, server_id: 1, ensemble_id: "theirs" } });
     const web = await admin({});
-    const prefix = "It serves clients as follower, but cannot be asked at";
+    const prefix = "It serves clients as follower, but is unreachable at";
     expect(await explain(clients, other)).toBe(
-      `${prefix} ${other}: a server of another ensemble answers there`,
+      `${prefix} ${other}: a server of another ensemble responds there`,
     );
-    expect(await explain(clients, web)).toBe(`${prefix} ${web}: another program answers there`);
-    expect(await explain(clients, none)).toBe(`${prefix} ${none}: nobody answers there`);
-    expect(await explain(none, none)).toBe(`It cannot be asked at ${none}: nobody answers there`);
+    expect(await explain(clients, web)).toBe(`${prefix} ${web}: another program responds there`);
+    expect(await explain(clients, none)).toBe(`${prefix} ${none}: nothing responds there`);
+    expect(await explain(none, none)).toBe(`It is unreachable at ${none}: nothing responds there`);
   });
 });

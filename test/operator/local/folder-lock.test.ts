@@ -7,7 +7,7 @@ test("lockEnsembleFolder() reports which process holds the lock, or that the fol
   const folder = temporaryFolder();
   const lock = lockEnsembleFolder(folder);
   expect(() => lockEnsembleFolder(folder)).toThrow(
-    `Cannot use ${folder}: another 'ensemble up' (process ${process.pid}) runs this ensemble`,
+    `Cannot use ${folder}: another 'ensemble up' (process ${process.pid}) is running this ensemble`,
   );
   lock.release();
   const missing = join(folder, "missing");

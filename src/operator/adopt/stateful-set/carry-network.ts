@@ -52,7 +52,7 @@ export function carryServices(survey: Survey, clientPort: number) {
     );
     if (name === serviceName && clusterIP === "None") hasPodNames = true;
     else if (forClients[0] === undefined) {
-      const message = "It has no port for clients, and is not carried over";
+      const message = "It has no client port, and is not carried over";
       findings.push(finding("differs", `Service ${name}`, message));
       continue;
     } else
@@ -61,17 +61,17 @@ export function carryServices(survey: Survey, clientPort: number) {
         port: clusterIP === "None" ? clientPort : forClients[0].port,
         clusterIP,
       });
-    if (isShared) block("It also leads to other pods", "Give the servers a Service of their own.");
-    if (forClients.length > 1) block("It has several ports for clients", "Keep one of them.");
+    if (isShared) block("It also selects other pods", "Give the servers a Service of their own.");
+    if (forClients.length > 1) block("It has several client ports", "Keep one of them.");
     if (type !== "ClusterIP" || externalIPs !== undefined) {
       const fix = "Move its clients to another Service, or give adopt the servers' addresses.";
-      block("Its addresses outside the cluster cannot be kept", fix);
+      block("Its external addresses cannot be preserved", fix);
     }
     const other = successorOf(service) ?? successor;
-    if (other !== successor) block(`It is promised to the Ensemble ${other}`, "");
+    if (other !== successor) block(`It is reserved for the Ensemble ${other}`, "");
   }
   if (!hasPodNames) {
-    const message = `The pods have no names: '${serviceName}' is no headless Service for them`;
+    const message = `The pods have no DNS names: '${serviceName}' is not their headless Service`;
     findings.push(finding("blocks", "serviceName", message, "Create that Service."));
   }
   const podAliases = { service: serviceName, hosts: pods.map(({ pod }) => pod.metadata.name) };
@@ -79,8 +79,8 @@ export function carryServices(survey: Survey, clientPort: number) {
 }
 
 /**
- * Returns `spec.networkPolicy`, and the policies that join old servers and members. A policy shuts
- * out all that it does not list, so the old pods get one only where they have one already.
+ * Returns `spec.networkPolicy`, and the policies that connect old servers and members. A policy
+ * denies all traffic that it does not list, so the old pods get one only if they already have one.
  */
 export function carryPolicies(survey: Survey, clientPort: number, members: Labels) {
   const { set, objects, name } = survey;
@@ -130,7 +130,7 @@ export function carryPolicies(survey: Survey, clientPort: number, members: Label
     if (egress.includes(policy) || !selectors.some((one) => selectsOld(survey, one))) return [];
     if (selectors.some((one) => selects(one, members))) return [];
     const labels = Object.entries(members).map((label) => label.join("="));
-    const fix = `Let it also allow pods with ${labels.join(" and ")}.`;
+    const fix = `Also allow pods with ${labels.join(" and ")}.`;
     const message = "It lets clients reach the old pods, but not the members";
     return finding("blocks", `NetworkPolicy ${policy.name}`, message, fix);
   });

@@ -1,4 +1,4 @@
-/** Says what each step of a move changes, and how to go back from there. */
+/** Describes what each migration step changes, and how to roll it back. */
 import { aliasNames, SUCCESSOR, type Aliases } from "../../desired/aliases.ts";
 import { MOVE_RECORD, type Move } from "./move-record.ts";
 import { loginName } from "./own-objects.ts";
@@ -17,11 +17,11 @@ export function describeMove(set: string, move: Move): DescribedStep[] {
   ].join(", ");
   const restart =
     replicas === 1
-      ? "Restart its pod; nobody is served meanwhile"
+      ? "Restart its pod, which causes downtime"
       : "Restart its pods one by one, the leader last";
   const names = variables.map((one) => one.name).join(", ");
   const preparing = {
-    change: `Give ${set} the strategy OnDelete and ${names}. ${restart}.`,
+    change: `Set the OnDelete strategy and ${names} on ${set}. ${restart}.`,
     wayBack: "--cancel restores both, and restarts the pods again.",
   };
   return [
@@ -35,16 +35,16 @@ export function describeMove(set: string, move: Move): DescribedStep[] {
     },
     ...(variables.length > 0 ? [preparing] : []),
     {
-      change: "The members copy all data, and follow without a vote. --join-only stops here.",
+      change: "The members replicate all data as non-voters. --join-only stops here.",
       wayBack: "--cancel deletes the members and their volumes.",
     },
     {
-      change: `The members take the votes. The Ensemble takes over the Services ${services}.`,
-      wayBack: "not by this command. See 'ensemble docs kubernetes/adopt#the-way-back'.",
+      change: `The members become the voters. The Ensemble takes over the Services ${services}.`,
+      wayBack: "manual only. See 'ensemble docs kubernetes/adopt#the-way-back'.",
     },
     {
-      change: `Scale ${set} to 0, with its former template. Delete ${helpers}.`,
-      wayBack: "the old volumes stay, with the data of this moment.",
+      change: `Scale ${set} to 0 and restore its template. Delete ${helpers}.`,
+      wayBack: "the old volumes are kept, with the data up to this point.",
     },
   ];
 }

@@ -1,4 +1,4 @@
-/** Finds programs that manage a StatefulSet, and would take back what a move changes. */
+/** Finds controllers that manage a StatefulSet and would revert the migration's changes. */
 import { EnsembleError } from "../../../base/index.ts";
 import { POD, keyOf, podSpecOf, statusOf, type KubeObject } from "../../../kube/index.ts";
 import { attempt, type Cluster } from "../../../kube/user/index.ts";
@@ -28,12 +28,12 @@ export async function findManagers(
   ];
   const fix = "Stop it for this StatefulSet and its Services. Then add --manager-stopped.";
   const findings = [...new Set(names)].map((name) =>
-    finding("blocks", "Manager", `${name} would take back each change`, fix),
+    finding("blocks", "Manager", `${name} would revert the changes`, fix),
   );
   if (owners.every(({ kind }) => kind !== PRAVEGA_KIND)) return findings;
   const pods = await attempt(cluster.listAll(POD));
   if (pods instanceof EnsembleError) {
-    const message = `Cannot tell whether the pravega operator runs: ${pods.message}`;
+    const message = `Cannot determine whether the pravega operator is running: ${pods.message}`;
     return [...findings, finding("blocks", "Manager", message, fix)];
   }
   const running = pods.filter(isPravegaOperator).map(({ metadata }) => {

@@ -1,4 +1,4 @@
-/** Finds what makes the move of a StatefulSet unsafe. */
+/** Finds what makes the migration of a StatefulSet unsafe. */
 import type { KubeObject } from "../../../kube/index.ts";
 import { isYes } from "../../member-settings.ts";
 import { annotationsOf, labelsOf } from "../../objects/cluster-reader.ts";
@@ -12,7 +12,7 @@ const SECURITY_KEY = /auth|sasl|ssl|tls|acl|kerberos|secur|superUser|portUnifica
 /** Here `false` is the stricter value. */
 const DIGEST_KEY = "DigestAuthenticationProvider.enabled";
 
-/** Returns why the servers cannot be read, or are not well. */
+/** Returns why the servers are unreadable or unhealthy. */
 export function findHealthProblems({ set, pods }: Survey): Finding[] {
   const { replicas } = setSpec(set);
   const sick = (message: string): Finding =>
@@ -23,14 +23,14 @@ export function findHealthProblems({ set, pods }: Survey): Finding[] {
   const findings = pods.flatMap(({ pod, process, server }) => {
     const { name } = pod.metadata;
     if (!isReady(pod)) return sick(`${name} is not ready`);
-    if (process !== null) return server === null ? sick(`${name} does not serve`) : [];
+    if (process !== null) return server === null ? sick(`${name} is not serving`) : [];
     const fix =
       "For other servers, see 'ensemble docs operate/migration', and give adopt their addresses.";
     return finding("blocks", "NotZooKeeper", `No Apache ZooKeeper was found in ${name}`, fix);
   });
   const heads = pods.filter(({ server }) => isHead(server?.report.mode ?? null)).length;
   if (findings.length > 0 || heads === 1) return findings;
-  return [sick(`The pods are not one ensemble: ${heads} of them lead or stand alone`)];
+  return [sick(`The pods are not one ensemble: ${heads} of them are leader or standalone`)];
 }
 
 export function isHead(mode: string | null): boolean {
@@ -42,15 +42,15 @@ export function findUnsafeSettings(processes: readonly OldProcess[]): Finding[] 
   const fix = "See 'ensemble docs kubernetes/adopt#what-is-refused'.";
   const entries = processes.flatMap(({ settings, flagFiles }) => [
     ...flagFiles.map(
-      (flag) => [flag, "Java has flags in a file, which may hold any setting"] as const,
+      (flag) => [flag, "A JVM options file may contain unchecked settings"] as const,
     ),
     ...[...settings].flatMap(([key, value]): (readonly [string, string])[] => {
       if (key === "localSessionsEnabled" && isYes(value)) {
-        return [[key, "Local sessions end with their server"] as const];
+        return [[key, "Local sessions are lost when their server stops"] as const];
       }
       const isOff = ["false", "no", ""].includes(value.toLowerCase());
       if (!SECURITY_KEY.test(key) || key === "skipACL" || isOff !== (key === DIGEST_KEY)) return [];
-      return [[key, "This setting of security cannot be carried over"] as const];
+      return [[key, "This security setting cannot be carried over"] as const];
     }),
   ]);
   return Array.from(new Map(entries), ([key, message]) => finding("blocks", key, message, fix));
@@ -66,22 +66,22 @@ export function findStrangers({ set, pods }: Survey): Finding[] {
     if (process === null || server?.report.mode === "standalone") return [];
     const { name } = pod.metadata;
     if ([...process.settings.keys()].some((key) => key.startsWith("group."))) {
-      return "The quorums have groups and weights";
+      return "The servers use hierarchical quorums";
     }
     const lines = [...(membershipOf(process)?.servers.values() ?? [])];
-    if (lines.length !== pods.length) return `${name} knows ${lines.length} servers`;
+    if (lines.length !== pods.length) return `${name} lists ${lines.length} servers`;
     return lines.flatMap(({ sid, role, addresses }) => {
       if (role === "observer") return `server.${sid} is an observer`;
       const expected = hosts.get(Number(sid));
       const other = addresses.find(({ host }) => !`${host}.`.startsWith(expected ?? " "));
-      return other === undefined ? [] : `server.${sid} is at ${other.host} for ${name}`;
+      return other === undefined ? [] : `${name} lists server.${sid} at ${other.host}`;
     });
   });
-  const fix = `Each server must be a voter, and listed as POD.${serviceName}, also by itself.`;
+  const fix = `Each server must be a voter, listed as POD.${serviceName} even in its own config.`;
   return [...new Set(problems)].map((message) => finding("blocks", "Members", message, fix));
 }
 
-/** Finds what in the cluster stands in the way. */
+/** Finds name conflicts and other blockers in the cluster. */
 export function findClashes(survey: Survey): Finding[] {
   const { set, pods, missingRights } = survey;
   const { persistentVolumeClaimRetentionPolicy: retention = {} } = setSpec(set);
@@ -95,11 +95,11 @@ export function findClashes(survey: Survey): Finding[] {
   }
   const revision = revisionOf(set);
   if (pods.some(({ pod }) => labelsOf(pod.metadata)["controller-revision-hash"] !== revision)) {
-    const message = `Not all pods have the template of ${set.metadata.name}`;
-    findings.push(finding("blocks", "Rollout", message, "Complete its update first."));
+    const message = `Not all pods run the current template of ${set.metadata.name}`;
+    findings.push(finding("blocks", "Rollout", message, "Complete its rollout first."));
   }
   if (missingRights.length > 0) {
-    findings.push(finding("blocks", "Rights", `You may not ${missingRights.join(", ")}`));
+    findings.push(finding("blocks", "Rights", `Missing permissions: ${missingRights.join(", ")}`));
   }
   return findings;
 }

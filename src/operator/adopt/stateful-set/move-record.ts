@@ -1,7 +1,7 @@
 /**
- * The record of a move, in an annotation of the old StatefulSet. It has the plan that the user has
- * agreed to, and what is needed to undo it. It changes only if it is still as it was read, so two
- * commands never restart two pods, and never both cancel and take over.
+ * The migration record, in an annotation on the old StatefulSet. It holds the confirmed plan, and
+ * what is needed to undo it. Updates are compare-and-swap, so concurrent commands never restart two
+ * pods, and never both cancel and take over.
  */
 import * as v from "valibot";
 import { EnsembleError, isRecord } from "../../../base/index.ts";
@@ -24,9 +24,9 @@ const MOVE = v.object({
   replicas: v.number(),
   container: v.string(),
   clientPort: v.number(),
-  /** What the old servers get. The last value lacks the digest of the login, which ends it. */
+  /** Environment variables for the old servers. The superuser digest is appended to the last. */
   variables: VARIABLES,
-  /** The variables of these names, and the strategy, that the StatefulSet had. */
+  /** The StatefulSet's original values of these variables, and its update strategy. */
   before: v.object({ variables: VARIABLES, updateStrategy: OBJECT }),
   /** The uid of the last pod that was chosen for a restart. */
   restarting: v.optional(v.string()),
@@ -34,14 +34,14 @@ const MOVE = v.object({
 
 export type Move = v.InferOutput<typeof MOVE>;
 
-/** Returns null if no move has begun. @throws EnsembleError if the record is damaged. */
+/** Returns null if no migration has begun. @throws EnsembleError if the record is corrupt. */
 export function readMove(set: KubeObject): Move | null {
   const text = annotationsOf(set)[MOVE_RECORD];
   if (text === undefined) return null;
   try {
     return v.parse(MOVE, JSON.parse(text));
   } catch (cause) {
-    const message = `The annotation ${MOVE_RECORD} of ${set.metadata.name} is damaged`;
+    const message = `The annotation ${MOVE_RECORD} of ${set.metadata.name} is corrupt`;
     throw new EnsembleError("refused", message, { cause });
   }
 }

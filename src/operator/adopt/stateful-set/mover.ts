@@ -1,6 +1,6 @@
 /**
- * Carries out a move with the user's rights, one step at each call. A change of the StatefulSet
- * applies only to the version that was read, and a deletion only to the object that was seen.
+ * Runs a migration with the user's permissions, one step per call. StatefulSet updates are
+ * conditional on the resource version, and deletions on the uid.
  */
 import { askServer } from "../../../admin/index.ts";
 import { EnsembleError, assertDefined, type Clock } from "../../../base/index.ts";
@@ -18,12 +18,12 @@ import { manifestOf } from "./own-objects.ts";
 
 export interface MoverOptions {
   readonly goal: Goal;
-  /** How long clients may remember an address. */
+  /** How long clients may cache a DNS record. */
   readonly dnsWaitMs: number;
   readonly clock: Clock;
 }
 
-/** A step that meets a change of others this often in a row is refused for another reason. */
+/** After this many conflicts in a row, the cause is assumed not to be a concurrent update. */
 const CONFLICTS_MAX = 20;
 
 export class Mover {
@@ -40,7 +40,7 @@ export class Mover {
     this.#options = options;
   }
 
-  /** Writes the record, unless another command has just begun the same move. */
+  /** Writes the record, unless another command has just begun the same migration. */
   async begin(move: Move): Promise<void> {
     for (;;) {
       const set = await this.#cluster.get(STATEFUL_SET, this.#set.metadata.name);
@@ -97,7 +97,7 @@ export class Mover {
     const named = ({ kind }: ResourceType, name: string): KubeObject => {
       const found = seen.objects.find((one) => one.kind === kind && one.metadata.name === name);
       if (found !== undefined) return found;
-      throw new EnsembleError("noNode", `There is no ${kind} '${name}' any more`);
+      throw new EnsembleError("noNode", `${kind} '${name}' no longer exists`);
     };
     switch (step.kind) {
       case "createEnsemble":
@@ -162,7 +162,7 @@ function changesOfSet(step: MoveStep, { move, set, prepared }: ObservedMove): Pa
   const formerStrategy = move.variables.length > 0 ? [strategy(move.before.updateStrategy)] : [];
   const variables = (wanted: readonly Variable[]): PatchStep[] => {
     const { env, path } = variablesOf(set, move);
-    // Each keeps its place, so that the former template gets its former revision.
+    // Preserve the order, so that the restored template gets its original revision.
     const kept = env.flatMap((one) => {
       if (move.variables.every(({ name }) => name !== one.name)) return one;
       return wanted.find(({ name }) => name === one.name) ?? [];

@@ -1,11 +1,11 @@
 /**
- * Decides the next step of a move. It is a pure function without memory, so a command may end
+ * Decides the next step of a migration. It is a stateless function, so a command may exit
  * between any two steps, and another one continues. It guarantees:
  *
  * 1. An old pod is restarted only while all others serve, and after the record has named it.
  * 2. The members get the votes only after the record says `TakingOver`. Nothing is undone then.
  * 3. The old servers are stopped only when the members serve alone, and have had the names for as
- *    long as clients remember addresses.
+ *    long as clients cache DNS records.
  */
 import { isHead } from "./find-risks.ts";
 import type { Move } from "./move-record.ts";
@@ -30,7 +30,7 @@ export interface MoveState {
     /** Whether Kubernetes has seen its last change. */
     readonly isSettled: boolean;
     readonly variables: "original" | "prepared" | "other";
-    /** Whether Kubernetes replaces no pod by itself. */
+    /** Whether the update strategy is OnDelete. */
     readonly isHeld: boolean;
   };
   readonly pods: readonly OldPod[];
@@ -43,7 +43,7 @@ export interface MoveState {
   readonly podNames: "missing" | "empty" | "filled";
   /** The members' claims. A marked one has had the only copy of the data. */
   readonly claims: readonly { readonly name: string; readonly isMarked: boolean }[];
-  /** Whether no address has changed for as long as clients remember one. */
+  /** Whether no address has changed for the DNS cache time. */
   readonly isCalm: boolean;
 }
 
@@ -56,10 +56,10 @@ export type MoveAction =
 
 export type MoveStep = MoveAction & { readonly reason: string };
 
-/** Returns the end of a command that finds the record gone. */
+/** Returns the final step of a command that finds no migration record. */
 export function endWithoutRecord(goal: Goal): MoveStep {
-  if (goal === "Cancelled") return { kind: "end", reason: "The old servers are as before" };
-  return { kind: "refuse", reason: "Another command has cancelled the move" };
+  if (goal === "Cancelled") return { kind: "end", reason: "The old servers are rolled back" };
+  return { kind: "refuse", reason: "Another command cancelled the migration" };
 }
 
 export function nextStep(goal: Goal, state: MoveState): MoveStep {
@@ -68,19 +68,19 @@ export function nextStep(goal: Goal, state: MoveState): MoveStep {
     if (goal === "Complete") return complete(state);
     return {
       kind: "refuse",
-      reason: "The move is past the step without return: use --apply alone",
+      reason: "The migration is past the point of no return: finish it with --apply alone",
     };
   }
   if (ensemble?.takesOver === true)
     return record("TakingOver", `${move.name} was told to take over`);
   if (goal === "Cancelled") return cancel(state);
   if (move.stage === "Cancelling") {
-    return { kind: "refuse", reason: "The move is being undone: complete that with --cancel" };
+    return { kind: "refuse", reason: "A rollback is in progress: finish it with --cancel" };
   }
   const step = join(state);
   if (step !== null) return step;
-  if (goal === "Joined") return { kind: "end", reason: `${move.name} has all data, and no vote` };
-  return record("TakingOver", "All members have all data");
+  if (goal === "Joined") return { kind: "end", reason: `${move.name} is in sync, but not voting` };
+  return record("TakingOver", "All members are in sync");
 }
 
 function join(state: MoveState): MoveStep | null {
@@ -88,7 +88,7 @@ function join(state: MoveState): MoveStep | null {
   if (ensemble === null) {
     if (state.claims.length === 0)
       return { kind: "createEnsemble", reason: `Creating ${move.name}` };
-    return { kind: "refuse", reason: `${move.name} was deleted: begin again after --cancel` };
+    return { kind: "refuse", reason: `${move.name} was deleted: run --cancel, then start again` };
   }
   if (ensemble.isDeleted) return wait(`${move.name} is being deleted`);
   if (set.replicas !== move.replicas) {
@@ -101,18 +101,18 @@ function join(state: MoveState): MoveStep | null {
     return { kind: "createHelpers", reason: `Creating ${helpers.missing.join(", ")}` };
   }
   if (ensemble.reason === null)
-    return wait(`No operator has seen ${move.name}. ${ensemble.message}`);
+    return wait(`No operator has reconciled ${move.name}. ${ensemble.message}`);
   const offering = offer(state, ensemble);
   if (offering !== null) return offering;
   if (move.variables.length > 0 && (set.variables !== "prepared" || !set.isHeld)) {
     if (ensemble.reason === "ServersUnreachable") return wait(ensemble.message);
-    return { kind: "prepare", reason: "Changing the template of the old pods" };
+    return { kind: "prepare", reason: "Updating the old pod template" };
   }
   const step = restart(state) ?? awaitServers(state);
   if (step !== null) return step;
   if (ensemble.reason !== "Joined") return wait(ensemble.message);
   if (state.podNames !== "missing") return null;
-  return wait(`The operator must create the EndpointSlice ${move.name}. ${ensemble.message}`);
+  return wait(`The operator has yet to create EndpointSlice ${move.name}. ${ensemble.message}`);
 }
 
 function complete(state: MoveState): MoveStep {
@@ -131,14 +131,14 @@ function complete(state: MoveState): MoveStep {
   }
   const offering = offer(state, ensemble);
   if (offering !== null) return offering;
-  if (!ensemble.takesOver) return { kind: "takeOver", reason: "The members take the votes" };
+  if (!ensemble.takesOver) return { kind: "takeOver", reason: "Promoting the members to voters" };
   if (set.replicas > 0) {
     if (!ensemble.hasTakenOver || !ensemble.isReady) return wait(ensemble.message);
     if (
       state.podNames !== "filled" ||
       ensemble.aliases.some((one) => !services.taken.includes(one))
     ) {
-      return wait(`The operator must take the Services. ${ensemble.message}`);
+      return wait(`The operator has yet to take over the Services. ${ensemble.message}`);
     }
     return state.isCalm ? { kind: "stop", reason: "Stopping the old servers" } : LEARNING;
   }
@@ -147,7 +147,7 @@ function complete(state: MoveState): MoveStep {
   const pod = pods.find(({ isEnding }) => !isEnding);
   if (pod !== undefined)
     return { kind: "deletePod", name: pod.name, reason: `Stopping ${pod.name}` };
-  if (pods.length > 0) return wait("The old pods must end");
+  if (pods.length > 0) return wait("The old pods are terminating");
   if (helpers.present.length > 0) {
     return { kind: "deleteHelpers", reason: `Deleting ${helpers.present.join(", ")}` };
   }
@@ -163,8 +163,8 @@ function cancel(state: MoveState): MoveStep {
       reason: `The members have taken over, and ${marked.name} has their data`,
     };
   }
-  if (move.stage !== "Cancelling") return record("Cancelling", "Undoing the move");
-  if (ensemble?.isDeleted === true) return wait(`${move.name} must end`);
+  if (move.stage !== "Cancelling") return record("Cancelling", "Rolling back the migration");
+  if (ensemble?.isDeleted === true) return wait(`${move.name} is being deleted`);
   if (ensemble !== null) return { kind: "deleteEnsemble", reason: `Deleting ${move.name}` };
   const [name] = services.offered;
   if (name !== undefined)
@@ -174,7 +174,7 @@ function cancel(state: MoveState): MoveStep {
     return { kind: "deleteClaim", name: claim.name, reason: `Deleting the claim ${claim.name}` };
   }
   if (set.variables !== "original") return RESTORING;
-  return restart(state) ?? { kind: "forget", reason: "Removing the record" };
+  return restart(state) ?? { kind: "forget", reason: "Removing the migration record" };
 }
 
 function offer({ services }: MoveState, { aliases }: EnsembleState): MoveStep | null {
@@ -184,7 +184,7 @@ function offer({ services }: MoveState, { aliases }: EnsembleState): MoveStep | 
     : { kind: "offer", name, reason: `Annotating the Service ${name}` };
 }
 
-/** Gives the old pods their template; null when all have it and serve, or none needs a restart. */
+/** Does the rolling restart; null once all pods are current and serving, or none is needed. */
 function restart(state: MoveState): MoveStep | null {
   const { move, set, pods } = state;
   if (move.variables.length === 0 || !set.isHeld) return null;
@@ -195,7 +195,7 @@ function restart(state: MoveState): MoveStep | null {
   const chosen = pods.find(({ uid }) => uid === move.restarting);
   const pod = chosen ?? outdated[0];
   if (pod === undefined) return awaitServers(state);
-  if (pod.isEnding) return wait(`${pod.name} must end`);
+  if (pod.isEnding) return wait(`${pod.name} is terminating`);
   const waiting = awaitServers(state, pod);
   if (waiting !== null) return waiting;
   if (pod === chosen)
@@ -208,14 +208,14 @@ function restart(state: MoveState): MoveStep | null {
 function awaitServers({ move, pods }: MoveState, except?: OldPod): MoveStep | null {
   if (pods.length !== move.replicas) return wait(`Expected ${move.replicas} old pods`);
   const silent = pods.find((pod) => pod !== except && pod.mode === null);
-  if (silent !== undefined) return wait(`${silent.name} must serve`);
+  if (silent !== undefined) return wait(`${silent.name} is not serving yet`);
   const heads = pods.filter(({ mode }) => isHead(mode)).length;
-  return heads === 1 || pods.length === 1 ? null : wait("The old servers must have one leader");
+  return heads === 1 || pods.length === 1 ? null : wait("The old servers have no single leader");
 }
 
-const LEARNING = wait("Clients must learn the new addresses (--dns-wait)");
-const SETTLING = wait("Kubernetes must see the change of the StatefulSet");
-const RESTORING: MoveStep = { kind: "restore", reason: "Restoring the template of the old pods" };
+const LEARNING = wait("Client DNS caches have yet to expire (--dns-wait)");
+const SETTLING = wait("Kubernetes has yet to observe the StatefulSet update");
+const RESTORING: MoveStep = { kind: "restore", reason: "Restoring the old pod template" };
 
 function record(stage: Move["stage"], reason: string): MoveStep {
   return { kind: "record", change: { stage }, reason };

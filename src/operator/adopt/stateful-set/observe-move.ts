@@ -1,4 +1,4 @@
-/** Reads the state of a move. The record is read first, so all else is at least as new as it. */
+/** Reads the migration state. The record is read first, so all else is at least as new as it. */
 import { isDeepStrictEqual } from "node:util";
 import { EnsembleError } from "../../../base/index.ts";
 import {
@@ -59,7 +59,7 @@ export async function observeMove(
   if (move === null) return null;
   const ensemble = await find(cluster, ENSEMBLE, move.name);
   if (ensemble !== null && annotationsOf(ensemble)[ADOPTS] !== metadata.uid) {
-    throw new EnsembleError("refused", `The Ensemble ${move.name} does not belong to this move`);
+    throw new EnsembleError("refused", `The Ensemble ${move.name} is not part of this migration`);
   }
   const [allPods, services, allClaims, slice, helpers] = await Promise.all([
     cluster.list(POD, (set["spec"] as { selector: { matchLabels?: object } }).selector.matchLabels),
@@ -115,7 +115,7 @@ async function findHelpers(cluster: Cluster, ensemble: KubeObject | null, move: 
   const present = found.filter((one) => one !== null);
   const foreign = present.find((one) => !ownersOf(one).some(({ name }) => name === move.name));
   if (foreign !== undefined) {
-    throw new EnsembleError("refused", `${describe(foreign)} does not belong to this move`);
+    throw new EnsembleError("refused", `${describe(foreign)} is not part of this migration`);
   }
   return { present, missing: wanted.filter((_, index) => found[index] === null) };
 }

@@ -1,4 +1,4 @@
-/** The fields of other people's Kubernetes objects that a move reads. */
+/** The fields of third-party Kubernetes objects that a migration reads. */
 import { isPodReady, type Container, type KubeObject, type PodSpec } from "../../../kube/index.ts";
 import type { Labels } from "../../desired/child.ts";
 import { isBeingDeleted, ownersOf } from "../../objects/cluster-reader.ts";
@@ -49,7 +49,7 @@ export function isReady(pod: KubeObject): boolean {
   return isPodReady(pod) && !isBeingDeleted(pod);
 }
 
-/** Returns the revision of the pods to be; null until Kubernetes has seen the last change. */
+/** Returns the update revision; null until Kubernetes has observed the latest generation. */
 export function revisionOf({ metadata, status }: KubeObject): string | null {
   const seen = (status ?? {}) as { observedGeneration?: number; updateRevision?: string };
   return seen.observedGeneration === metadata["generation"] ? (seen.updateRevision ?? null) : null;

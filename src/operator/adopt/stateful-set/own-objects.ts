@@ -1,4 +1,4 @@
-/** The objects that a move creates. */
+/** The objects that a migration creates. */
 import { createHash, randomBytes } from "node:crypto";
 import type { KubeObject, Manifest } from "../../../kube/index.ts";
 import { API_VERSION, ENSEMBLE_KIND } from "../../api/ensemble.ts";
@@ -15,7 +15,7 @@ const USER = "ensemble-import";
 
 export interface EnsembleState {
   readonly isDeleted: boolean;
-  /** Whether the members have the votes, or may get them at any moment. */
+  /** Whether the members are voters, or may be promoted at any time. */
   readonly takesOver: boolean;
   /** Whether the members have the old servers' data, and serve it alone. */
   readonly hasTakenOver: boolean;
@@ -62,7 +62,7 @@ export function loginName({ name }: Move): string {
   return `${name}-import`;
 }
 
-/** Returns the objects that only the move needs. They also end with the Ensemble. */
+/** Returns the migration's temporary objects. They are garbage-collected with the Ensemble. */
 export function buildHelpers(ensemble: KubeObject, move: Move): Manifest[] {
   const { apiVersion, kind, metadata } = ensemble;
   const ownerReferences = [{ apiVersion, kind, name: metadata.name, uid: metadata.uid }];

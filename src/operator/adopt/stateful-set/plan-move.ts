@@ -1,4 +1,4 @@
-/** Plans the move of a StatefulSet to an Ensemble, from a survey. */
+/** Plans the migration of a StatefulSet to an Ensemble, from a survey. */
 import { parseMembership } from "../../../admin/index.ts";
 import { assertDefined } from "../../../base/index.ts";
 import { podSpecOf, type KubeObject } from "../../../kube/index.ts";
@@ -24,7 +24,7 @@ import { clientPortOf, membershipOf, type Survey } from "./survey.ts";
 /** Properties that ZooKeeper's scripts set for its log. */
 const LOG_KEY = /^(?:log\.(?:dir|file|threshold)|root\.logger|jmx\.log4j\.disable)$/u;
 
-/** The advice for an import by hand that a move takes care of. */
+/** Findings that apply only to a manual import. */
 const TAKEN_CARE_OF = ["network", "clients", "authSecretName"];
 
 interface Sample {
@@ -32,7 +32,7 @@ interface Sample {
   readonly process: OldProcess;
 }
 
-/** The move is null if the servers cannot be read. It must not begin if a finding blocks it. */
+/** `move` is null if the servers cannot be read. It must not begin if a finding blocks it. */
 export function planMove(survey: Survey): { move: Move | null; findings: Finding[] } {
   const { set, name } = survey;
   const processes = survey.pods.flatMap(({ process }) => process ?? []);
@@ -112,7 +112,7 @@ function findRestartRisks(
   const problems = [
     ...differing.map(({ name }) => `${name} differs between the pods, so it cannot be extended`),
     ...(move.replicas === 2 ? ["Two servers have no quorum while one of them restarts"] : []),
-    ...(isAlone && processes[0]?.id === null ? ["The server has no file myid in its dataDir"] : []),
+    ...(isAlone && processes[0]?.id === null ? ["The server has no myid file in its dataDir"] : []),
   ];
   return problems.map((message) => finding("blocks", "Restart", message));
 }
@@ -155,8 +155,8 @@ function carryPods({ set, objects }: Survey, { pod, process }: Sample, spec: Siz
 
 function describePods({ pod, process }: Sample): Finding {
   const others = podSpecOf(pod).containers.filter(({ name }) => name !== process.container);
-  const sidecars = others.map(({ name }) => `, and no container ${name}`).join("");
-  const message = `Members get no labels, annotations or affinity of the old pods${sidecars}`;
+  const sidecars = others.map(({ name }) => `, nor container ${name}`).join("");
+  const message = `Members do not inherit the old pods' labels, annotations or affinity${sidecars}`;
   const fix = "To change the Ensemble, edit the YAML and apply it with kubectl before --apply.";
   return finding("differs", "spec.podTemplate", message, fix);
 }

@@ -39,7 +39,7 @@ export function prepareServers(
   const volume = volumeOf(pod, process, configFile);
   const isWritten = (isBitnami || isOfficial) && (volume === null || "emptyDir" in volume);
   if (!isWritten || (isBitnami && line !== null && !process.takesAnyKey)) {
-    const message = `No variable is known that lets the servers reconfigure by ${configFile}`;
+    const message = `No known environment variable enables reconfiguration in ${configFile}`;
     const fix =
       "Prepare them as in 'ensemble docs operate/migration', and give adopt their addresses.";
     findings.push(finding("blocks", "zoo.cfg", message, fix));
@@ -68,13 +68,13 @@ function split(line: string): Variable {
   return { name: line.slice(0, at), value: line.slice(at + 1) };
 }
 
-/** Finds the folders with data that a new pod would not have. */
+/** Finds the directories with data that a new pod would not have. */
 function findLosses(pod: KubeObject, process: OldProcess): Finding[] {
   return ["dataDir", "dataLogDir"].flatMap((key) => {
     const folder = process.settings.get(key);
     if (folder === undefined) return [];
     if (volumeOf(pod, process, folder)?.persistentVolumeClaim !== undefined) return [];
-    const message = `The servers must restart, and would lose ${folder}, which is on no claim`;
+    const message = `The servers must restart, and would lose ${folder}, which is not on a PVC`;
     return finding("blocks", key, message, "Copy the data with 'ensemble mirror' instead.");
   });
 }

@@ -1,6 +1,6 @@
 /**
- * Reads how a ZooKeeper server runs, from inside its container. Its command line and its files say
- * what is in force, whatever variables and scripts have made them. Nothing is written.
+ * Inspects a running ZooKeeper server from inside its container. Its command line and files give
+ * the effective configuration, however they were generated. Nothing is written.
  */
 import { posix } from "node:path";
 import { EnsembleError } from "../../../base/index.ts";
@@ -14,7 +14,7 @@ export interface OldProcess {
   readonly configFile: string;
   /** From Java's properties, `zoo.cfg` and the dynamic file. */
   readonly settings: Settings;
-  /** Files with more flags for Java, which were not read. */
+  /** JVM options files, which were not read. */
   readonly flagFiles: readonly string[];
   /** The container's values of `VARIABLES`. */
   readonly variables: Readonly<Record<string, string>>;
@@ -36,7 +36,7 @@ const VARIABLES = [
 
 const MAIN_CLASS = "org.apache.zookeeper.server.(quorum.QuorumPeerMain|ZooKeeperServerMain)";
 
-/** Prints the variables, `resolv.conf`, a flag, the folder and the arguments, each ended by NUL. */
+/** Prints the variables, `resolv.conf`, a flag, the cwd and the arguments, NUL-terminated. */
 const LOOK = String.raw`for p in /proc/[0-9]*; do
   tr '\0' '\n' <$p/cmdline 2>/dev/null | grep -qxE '${MAIN_CLASS}' || continue
   printf '%s\0' ${VARIABLES.map((name) => `"$${name}"`).join(" ")} "$(cat /etc/resolv.conf)" \

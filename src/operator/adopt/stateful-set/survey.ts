@@ -37,7 +37,7 @@ export interface Survey {
   readonly objects: readonly KubeObject[];
   /** Objects with names that the Ensemble needs. */
   readonly namesakes: readonly KubeObject[];
-  /** Rights of the move that the user lacks, such as `delete pods`. */
+  /** Required permissions that the user lacks, such as `delete pods`. */
   readonly missingRights: readonly string[];
 }
 
