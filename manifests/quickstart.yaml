@@ -14,9 +14,9 @@ spec:
   replicas: 3
 
   # Settings for every member, with the keys of a ZooKeeper configuration file (zoo.cfg). Ports,
-  # folders and the list of servers are not among them: the operator sets those.
+  # directories and the server list are set by the operator.
   config:
-    # The unit of time, in ms. Sessions may last from 2 to 20 of it unless asked otherwise.
+    # The basic time unit, in ms. By default, session timeouts range from 2 to 20 ticks.
     tickTime: 2000
     # Connections from one client address; 0 is unlimited.
     maxClientCnxns: 60

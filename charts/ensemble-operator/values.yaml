@@ -13,22 +13,22 @@ image:
 # One leads, the others stand by.
 replicas: 2
 
-# Namespaces to cover; all unless set. Each release needs its own. The operator then has rights only
-# there, except to read and change Ensembles everywhere, which it needs when a namespace is deleted.
+# Namespaces to manage; all unless set. Releases must not overlap. The operator then has permissions
+# only there, except to read and change Ensembles everywhere, which namespace deletion requires.
 watchNamespaces: []
 
 crds:
-  # Install and upgrade the definition. Only one release of a cluster can own it.
+  # Install and upgrade the CRDs. Only one release in a cluster can own them.
   install: true
-  # Keep it, and so every Ensemble, when the chart is uninstalled. Until then it cannot be deleted.
+  # Keep the CRDs, and so every Ensemble, on uninstall. Until then they cannot be deleted.
   keep: true
 
 rbac:
   # Create the operator's roles, and extend view, edit and admin to Ensembles.
   create: true
-  # Also grant rights for ServiceMonitors and PrometheusRules.
+  # Also grant permissions for ServiceMonitors and PrometheusRules.
   monitoring: true
-  # Also grant rights for EndpointSlices, which spec.service.podAliases needs.
+  # Also grant permissions for EndpointSlices, which spec.service.podAliases needs.
   podAliases: true
   # With watchNamespaces: also let it read Nodes, to see zones and to replace members on lost nodes.
   nodes: false
@@ -73,14 +73,14 @@ metrics:
   # Labels by which Prometheus selects these two.
   labels: {}
 
-# The web console for all Ensembles of this release. Each user has their own rights in it.
+# The web console for all Ensembles of this release. Each user has their own permissions in it.
 console:
   enabled: false
-  # Refuse every change, whatever the user's rights are.
+  # Reject every change, regardless of the user's permissions.
   readOnly: false
-  # Addresses under which your own Ingress or proxy offers it, such as https://ensemble.example.org.
+  # URLs at which your own Ingress or proxy exposes it, such as https://ensemble.example.org.
   publicUrls: []
-  # Groups that may reach it with 'kubectl ensemble console'. That gives no right inside it.
+  # Groups that may reach it with 'kubectl ensemble console'. That grants no permissions in it.
   groups: ["system:authenticated"]
   networkPolicy:
     enabled: true

@@ -1,4 +1,4 @@
-# Archives every moment of the Ensemble 'three' in a volume. See docs/kubernetes/backup.md.
+# Continuously archives the Ensemble 'three' to a volume. See docs/kubernetes/backup.md.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
@@ -22,7 +22,7 @@ metadata:
 spec:
   ensemble: three
   store: backups
-  # When the archive is restored as a test.
+  # Cron schedule for the restore test and the base backup.
   schedule: "30 2 * * *"
   timeZone: Europe/Berlin
   retention: { all: 7d, daily: 30, monthly: 12 }

@@ -1,5 +1,5 @@
-# Five members, of which any two may be lost, and two more that serve readers without a vote. The
-# log, which every write waits for, has a volume of its own.
+# Five voters, which tolerate 2 failures, and two observers for reads. The transaction log, which
+# determines write latency, has a dedicated volume.
 apiVersion: ensemble.dev/v1
 kind: Ensemble
 metadata:

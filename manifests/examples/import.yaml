@@ -1,5 +1,5 @@
-# Takes over a ZooKeeper ensemble that runs, wherever it does: members join it one by one, and when its
-# servers have left the condition Imported says that they may go. docs/kubernetes/import.md has what is needed.
+# Migrates a running ZooKeeper ensemble, inside or outside the cluster. Members join it one by one.
+# The Imported condition reports when the old servers can be stopped. See docs/kubernetes/import.md.
 apiVersion: ensemble.dev/v1
 kind: Ensemble
 metadata:
@@ -14,5 +14,5 @@ spec:
         - zookeeper-2.zookeeper-headless.old.svc.cluster.local:2181
       # username and password of a user who may reconfigure that ensemble
       authSecretName: old-zookeeper-admin
-      # true when clients know where the members are: the old servers leave then
+      # Set to true once clients use the members' addresses: the old servers then leave
       takeOver: false

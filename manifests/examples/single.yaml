@@ -1,4 +1,4 @@
-# One member: for development. It is gone while its node is, and a drain takes it down.
+# One member, for development. It is unavailable during a node outage or a drain.
 apiVersion: ensemble.dev/v1
 kind: Ensemble
 metadata:

@@ -1,4 +1,4 @@
-# Three members, of which any one may be lost: the usual choice.
+# Three members, which tolerate 1 failure: the usual choice.
 apiVersion: ensemble.dev/v1
 kind: Ensemble
 metadata:

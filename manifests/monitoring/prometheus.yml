@@ -9,13 +9,13 @@ rule_files:
   - alerts.yml
 
 scrape_configs:
-  # The alerts and the dashboard look for these names of jobs.
+  # The alerts and the dashboard rely on these job names.
   - job_name: ensemble
     static_configs:
       # One entry for each ensemble, with the metrics ports of all its servers.
       - targets: ["127.0.0.1:7000", "127.0.0.1:7001", "127.0.0.1:7002"]
         labels:
-          # Tells this ensemble from others.
+          # Identifies this ensemble.
           ensemble: quickstart
           # Optional: the connection string, for the commands in notifications.
           servers: 127.0.0.1:2181,127.0.0.1:2182,127.0.0.1:2183

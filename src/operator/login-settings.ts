@@ -1,6 +1,6 @@
 /**
- * The members' settings for logins. The specification says which logins it wants. The operator gets
- * there in safe steps, and keeps a way in for itself, for archivers and for new members.
+ * The members' authentication settings. The operator rolls out what the spec asks for in safe
+ * steps, without locking out itself, archivers or new members.
  */
 import { isYes, mergeSettings, type Settings } from "./member-settings.ts";
 
@@ -43,8 +43,8 @@ function peerSettings(config: Settings, step: number, hosts: readonly string[]):
 
 /**
  * The operator and archivers log in as a superuser, by digest. To allow `digest` would admit every
- * client. A member whose version lacks the scheme `super` does not start, which stops the roll
- * before the operator is locked out.
+ * client. A member whose version lacks the scheme `super` does not start, which stops the rolling
+ * restart before the operator is locked out.
  */
 function clientSettings(config: Settings): Settings {
   const schemes = requiredSchemesOf(config);

@@ -16,7 +16,7 @@ export type MemberFile =
 
 export type FileFinder = (path: string) => MemberFile;
 
-/** What members need now, whatever the specification says. */
+/** What members need now, whatever the spec says. */
 export interface MemberNeeds {
   /** The recorded step of SASL between servers. */
   readonly saslStep: number;
@@ -53,7 +53,7 @@ function findKeyFileProblems(
   if (path === undefined) {
     if (diskKeys.length === 0) return [];
     const fix = "Set ensemble.encryption.decryptOnly until no file needs a key";
-    return [`${field}: expected to stay set, because ${needed(diskKeys)}. ${fix}`];
+    return [`${field}: must stay set, because ${needed(diskKeys)}. ${fix}`];
   }
   const file = find(path);
   if (file.kind !== "found") return file.kind === "missing" ? [`${field}: ${file.why}`] : [];
@@ -61,7 +61,7 @@ function findKeyFileProblems(
     const { all } = parseKeys(file.text, path);
     const lacking = diskKeys.filter((id) => !all.some((key) => key.id === id));
     if (lacking.length === 0) return [];
-    return [`${field}: ${needed(lacking)}, which ${path} lacks. Put it back`];
+    return [`${field}: ${needed(lacking)}, which ${path} lacks. Restore the key`];
   } catch (error) {
     if (!(error instanceof StorageError)) throw error;
     return [`${field}: ${error.message}`];
@@ -73,7 +73,7 @@ function findLoginProblems(settings: Settings, needs: MemberNeeds, find: FileFin
   const path = settings[JAAS_KEY];
   if (path === undefined) {
     if (needs.saslStep === 0) return [];
-    return [`${field}: expected to stay set until SASL between the members is off`];
+    return [`${field}: must stay set until SASL between the members is off`];
   }
   const file = find(path);
   if (file.kind !== "found") return file.kind === "missing" ? [`${field}: ${file.why}`] : [];

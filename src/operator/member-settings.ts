@@ -1,5 +1,5 @@
 /**
- * The settings of members. Defaults apply first, then the specification's `config`, then what the
+ * The settings of members. Defaults apply first, then the spec's `config`, then what the
  * operator decides. All operators render settings with this file.
  */
 import { LIVE_KEYS, formatProperty } from "../config/keys/index.ts";
@@ -7,7 +7,7 @@ import { LIVE_KEYS, formatProperty } from "../config/keys/index.ts";
 /** Settings of a `zoo.cfg`, by key. */
 export type Settings = Readonly<Record<string, string>>;
 
-/** Defaults that the specification's `config` can override. */
+/** Defaults that the spec's `config` can override. */
 const DEFAULT_SETTINGS: Settings = {
   tickTime: "2000",
   initLimit: "10",
@@ -19,8 +19,8 @@ const PROVIDER_KEY = "metricsProvider.className";
 const PROMETHEUS = "org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider";
 
 /**
- * Adds the defaults for metrics: members serve Prometheus, and answer `mntr` as a default ZooKeeper
- * does. Who names the Prometheus provider gets its `mntr`, as with ZooKeeper.
+ * Adds the metrics defaults: members serve Prometheus, and answer `mntr` like a default ZooKeeper.
+ * Setting the Prometheus provider explicitly selects its `mntr` format, as in ZooKeeper.
  */
 export function withMetrics(config: Settings): Settings {
   const isChosen = mergeSettings(config, {})[PROVIDER_KEY] === PROMETHEUS;
@@ -34,7 +34,7 @@ export function withMetrics(config: Settings): Settings {
 /**
  * Merges all settings of a member.
  *
- * @param config - settings of the specification, with or without ZooKeeper's prefix.
+ * @param config - settings of the spec, with or without ZooKeeper's prefix.
  * @param own - settings of the operator, which override all others.
  */
 export function mergeSettings(config: Settings, own: Settings): Record<string, string> {

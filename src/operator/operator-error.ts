@@ -1,7 +1,7 @@
 /**
- * The error of all code that manages ensembles: an object is invalid, a folder cannot be written, a
- * port is taken, a member does not start. It carries one or more problems, each a complete line for
- * the user.
+ * The error of all code that manages ensembles: an object is invalid, a directory cannot be
+ * written, a port is taken, a member does not start. It carries one or more problems, each a
+ * complete line for the user.
  */
 import { CodedError } from "../base/index.ts";
 
@@ -9,7 +9,7 @@ import { CodedError } from "../base/index.ts";
 export type OperatorErrorCode =
   /** The object given is not valid. */
   | "INVALID_OBJECT"
-  /** Another process manages the same folder. */
+  /** Another process manages the same directory. */
   | "LOCKED"
   /** A port is in use. */
   | "PORT_TAKEN"

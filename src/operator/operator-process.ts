@@ -1,7 +1,8 @@
 /**
  * The operator as a process: the connection to the API server, the endpoints for probes and
  * Prometheus, the election, and the controller. It starts and stops them in the right order. It
- * never exits the process: the caller must stop it, even when it reports that it has lost the lead.
+ * never exits the process: the caller must stop it, even when it reports that it has lost the
+ * lease.
  */
 import { randomUUID } from "node:crypto";
 import { messageOf, type Random, type Logger } from "../base/index.ts";
@@ -39,7 +40,7 @@ export interface OperatorProcessOptions {
   /** The ports for probes and for Prometheus, which may be the same. 0 means any free port. */
   readonly healthPort: number;
   readonly metricsPort: number;
-  /** The image of members, unless a specification names one. */
+  /** The image of members, unless a spec names one. */
   readonly image: string;
   /** The name of the pod or machine. */
   readonly host: string;
@@ -54,7 +55,7 @@ export interface OperatorProcessOptions {
 const FORMER_LEASE_NAME = "ensemble-operator";
 const CONTROLLER = "ensemble.dev/operator";
 
-/** A lost request must not cost the lead, which ends after 10 s without a renewal. */
+/** One lost request must not cost the lease, which is given up after 10 s without a renewal. */
 const LEASE_REQUEST_MS = 5_000;
 
 export class OperatorProcess {
@@ -180,7 +181,7 @@ export class OperatorProcess {
     this.#backups.startWork();
   }
 
-  /** Says nothing before the cache is complete, so that the last leader's list stays. */
+  /** Empty until the cache has synced, so that the previous leader's list stays. */
   #fieldsInUse(): Record<string, string> {
     if (!this.#controller.cache.hasSynced) return {};
     const backups = [STORE, SCHEDULE, BACKUP, RESTORE].map((type) => this.#backups.cache.all(type));
@@ -210,7 +211,7 @@ export class OperatorProcess {
   }
 }
 
-const LEAD_LOST = "Another operator leads, or the lease could not be renewed in time";
+const LEAD_LOST = "Lost the lease: another operator holds it, or its renewal timed out";
 
 /**
  * Returns the lease of an operator of the first build of 0.1.0 that this operator replaces. The

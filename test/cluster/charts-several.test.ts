@@ -72,8 +72,8 @@ describe("Several operators", () => {
     const { stderr } = await run("helm", TEAM_B);
     expect(stderr).toContain("exists and cannot be imported into the current release");
     const notes = await must("helm", [...TEAM_B, "--set", "crds.install=false"]);
-    expect(notes).toContain("looks after the namespaces team-b.");
-    expect(notes).toContain("ends\nspec.deletionProtection");
+    expect(notes).toContain("manages the namespaces team-b.");
+    expect(notes).toContain("disables\nspec.deletionProtection");
   });
 
   test("the edit role may create Ensembles in a namespace, and the view role may list them", async () => {

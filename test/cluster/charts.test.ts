@@ -114,10 +114,10 @@ describe("The charts", () => {
     });
 
     test.each([
-      [`ensemble protected -n ${namespace}`, "Expected spec.deletionProtection to be false"],
-      [`namespace ${namespace}`, "Expected spec.deletionProtection of the Ensemble protected"],
-      [`pvc --all -n ${namespace}`, "Expected spec.deletionProtection of the Ensemble protected"],
-      ["crd ensembles.ensemble.dev", "Expected the operator to be uninstalled first"],
+      [`ensemble protected -n ${namespace}`, "Set spec.deletionProtection to false"],
+      [`namespace ${namespace}`, "Set spec.deletionProtection of the Ensemble protected"],
+      [`pvc --all -n ${namespace}`, "Set spec.deletionProtection of the Ensemble protected"],
+      ["crd ensembles.ensemble.dev", "Uninstall the operator first"],
     ])("refused: kubectl delete %s", async (what, message) => {
       const { code, stderr } = await tryToDelete(what);
       expect(stderr).toContain(message);

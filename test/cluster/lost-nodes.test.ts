@@ -63,7 +63,7 @@ async function replaceLeader(
 async function followAdvice(node: string): Promise<void> {
   const { stdout } = await plugin("status");
   console.log(stdout);
-  expect(stdout).toMatch(/^WELL .* The loss of node node-\d stops the service/u);
+  expect(stdout).toMatch(/^WELL .* Losing node node-\d would break the quorum/u);
   const advice = /kubectl ensemble (move .*)/u.exec(stdout)?.[1] ?? "";
   const moved = await plugin(`${advice} --timeout 3m`);
   console.log(moved.stderr);

@@ -129,7 +129,7 @@ test("no pod is replaced while a Secret is missing", async () => {
   const before = await podUids();
   await ensemble.want(SECURED);
   const message = await ensemble.whenReason("Degraded", "FilesUnusable", PATIENCE_MS);
-  expect(message).toContain("there is no Secret disk");
+  expect(message).toContain("Secret disk not found");
   expect(await podUids()).toEqual(before);
 });
 

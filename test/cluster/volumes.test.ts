@@ -192,9 +192,7 @@ describe.skipIf(!HAS_PODS)("The volumes of an ensemble", () => {
       lostEnsembleUid = before.status?.ensembleUid;
       await consent(false);
       const message = await ensemble.whenReason("Recovered", "NotAccepted", PATIENCE_MS);
-      expect(message).toMatch(
-        /^Member \d continues alone from 0x[0-9a-f]+\. .* may be lost .*accept/u,
-      );
+      expect(message).toMatch(/^Recovery from member \d at 0x[0-9a-f]+\. .* may be lost .*accept/u);
       await sleep(RESTRAINT_MS);
       const { status } = await ensemble.observe();
       expect(status).toMatchObject({ phase: "Running", ensembleUid: lostEnsembleUid });
@@ -219,7 +217,7 @@ describe.skipIf(!HAS_PODS)("The volumes of an ensemble", () => {
         zxid,
         others: others.map((name) => ({ id: idOf(name), zxid })),
       });
-      const said = `continues alone from ${status?.recovery?.zxid ?? "nothing"}. `;
+      const said = `Recovery from member ${status?.recovery?.survivor ?? "none"} at ${status?.recovery?.zxid ?? "nothing"}. `;
       expect(await ensemble.events("Recovering")).toEqual([expect.stringContaining(said)]);
       expect(await ensemble.events("Recovered")).toHaveLength(1);
     });

@@ -63,7 +63,7 @@ test("a chain may end at a root or an intermediate, and have comments and Window
   expect(() => check(secret)).not.toThrow();
   const edited = `\uFEFF# Ours\n${read("middle.crt")}`.replaceAll("\n", "\r\n");
   expect(() => check({ ...secret, "ca.crt": edited })).not.toThrow();
-  expect(() => check({ ...secret, "tls.crt": read("leaf.crt") })).toThrow("to have the issuer");
+  expect(() => check({ ...secret, "tls.crt": read("leaf.crt") })).toThrow("not issued by a CA");
 });
 
 const rootOf = (atMs: number) => issueRoot({ commonName: "Root", nowMs: atMs, days: 1 });
@@ -76,7 +76,7 @@ test.each([
   [
     "another authority of the same name",
     () => ({ ...own({ issuer: rootOf(nowMs) }), "ca.crt": own()["ca.crt"] }),
-    "expected ca.crt to have the issuer of tls.crt",
+    "tls.crt was not issued by a CA in ca.crt",
   ],
   ["an expired certificate", () => own({ atMs: nowMs - 2e8 }), "valid now"],
   ["a future certificate", () => own({ atMs: nowMs + 2e8 }), "valid now"],

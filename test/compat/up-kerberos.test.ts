@@ -35,7 +35,7 @@ await describeWithPeers("ensemble up with Kerberos", [requireKdc], () => {
     };
     await eventually("all members demand logins", areThere, 90_000);
     const members = await edited.edit({ config, observers: 1 });
-    expect(edited.run.output).not.toMatch(/No quorum|unexpectedly/u);
+    expect(edited.run.output).not.toMatch(/[Nn]o quorum|unexpectedly/u);
 
     const observer = addressesOf(members.filter(({ role }) => role === "observer"));
     const sasl = { mechanism: "kerberos", keytab, configFile: kdc.env.KRB5_CONFIG } as const;

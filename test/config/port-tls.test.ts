@@ -70,5 +70,5 @@ test.each([
   "metricsProvider.ssl.need.client.auth",
 ])("the operator refuses %s", (key) => {
   const problems = findKeyProblems({ [key]: "true", "ssl.quorum.keyStore.location": "k.pem" });
-  expect(problems.get(key)).toContain("get certificates only by spec.tls");
+  expect(problems.get(key)).toContain("certificates are configured only in spec.tls");
 });

@@ -101,7 +101,7 @@ test("a restore that cannot choose lists the archives", async () => {
     `EnsembleBackupStore offsite has no archive typo. ${choose}`,
   );
   expect(await refusalOf(temporaryFolder(), {})).toEqual([
-    "EnsembleBackupStore offsite has no archive: check the place that it names",
+    "EnsembleBackupStore offsite has no archive: check its location",
   ]);
 });
 

@@ -231,7 +231,7 @@ describe("LocalEnsemble", () => {
     allowExit("exit code 1", 3);
     const run = await Run.open(folder, ensembleOf(1));
     expect(String(await run.ended)).toMatch(
-      /Member 1 ended 3 times: ensemble: .*version-2.* \(more in/u,
+      /Member 1 exited 3 times: ensemble: .*version-2.* \(more in/u,
     );
     expect(run.local.report().map(({ pid }) => pid)).toEqual([null]);
     expect(existsSync(join(folder, "lock"))).toBe(false);

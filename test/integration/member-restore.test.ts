@@ -88,7 +88,7 @@ test("members serve while they stage, and keep nothing of a cancelled restore", 
   const { configMap, client, order, whenStaged, stagedOf, extras } = await prepare();
   order([1], "wrong", "first");
   await eventually("it says why", async () => Boolean((await stagedOf(1))?.problem));
-  expect((await stagedOf(1))?.problem).toContain("it offers other data by now");
+  expect((await stagedOf(1))?.problem).toContain("the offered data has changed");
   order(ALL);
   await whenStaged(ALL);
   expect(extras(1)).toEqual([`restored-${NEW}`]);

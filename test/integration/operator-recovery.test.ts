@@ -88,7 +88,7 @@ describe("A permanently lost quorum", { timeout: 2 * PATIENCE_MS }, () => {
     operator.want({ ...SPEC, recovery: consent() });
     await operator.until("Recovered", "False/NotAccepted");
     expect(messageOf(operator.status, "Recovered")).toMatch(
-      /Member 2 continues alone from 0x[0-9a-f]+\./u,
+      /Recovery from member 2 at 0x[0-9a-f]+\./u,
     );
     expect(operator.status).toMatchObject({ phase: "Running", ensembleUid });
     expect(operator.server.all("pods").map(({ metadata }) => metadata.uid)).toEqual(before);

@@ -124,7 +124,7 @@ test("the operator exits with 1 when another one takes the lease, and does not r
   const spec = { ...(held["spec"] as object), holderIdentity: "another" };
   server.patch("leases", held, { spec });
   expect(await once(operator.process, "exit")).toEqual([1, null]);
-  expect(operator.log()).toContain("Another operator leads");
+  expect(operator.log()).toContain("Lost the lease");
   expect(lease()?.["spec"]).toMatchObject({ holderIdentity: "another" });
 });
 

@@ -53,10 +53,10 @@ test("a running ensemble gets a key and then another, and is kept from losing on
 
   const from = edited.run.output.length;
   writeFileSync(keyFile, second);
-  await edited.run.match(/^Waiting: Members could not start.* lacks\. Put it back$/mu, from);
+  await edited.run.match(/^Waiting: Changes are on hold.* lacks\. Restore the key$/mu, from);
   writeFileSync(keyFile, `${second}\n${first}\n`);
   await whenAllUse(members, second);
-  await edited.say({ config: { tickTime: 1000 } }, /^Waiting: .*expected to stay set/mu);
+  await edited.say({ config: { tickTime: 1000 } }, /^Waiting: .*must stay set/mu);
   expect(edited.run.output.slice(from)).not.toContain("is stopping");
 });
 

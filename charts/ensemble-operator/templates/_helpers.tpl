@@ -1,4 +1,4 @@
-{{/* The name of everything that the chart makes. */}}
+{{/* The name of the chart's objects. */}}
 {{- define "operator.name" -}}
 {{- if contains .Chart.Name .Release.Name -}}
 {{- .Release.Name | trunc 52 | trimSuffix "-" -}}
@@ -7,12 +7,12 @@
 {{- end -}}
 {{- end -}}
 
-{{/* The same for what belongs to no namespace, where releases of one name may meet. */}}
+{{/* The same for cluster-scoped objects, where releases with the same name could collide. */}}
 {{- define "operator.clusterName" -}}
 {{ include "operator.name" . }}.{{ .Release.Namespace }}.ensemble.dev
 {{- end -}}
 
-{{/* What a policy selects: the namespaces that are looked after. */}}
+{{/* The admission policies' selector for the managed namespaces. */}}
 {{- define "operator.watched" -}}
 {{- with .Values.watchNamespaces -}}
 namespaceSelector:
@@ -21,7 +21,7 @@ namespaceSelector:
 {{- end -}}
 {{- end -}}
 
-{{/* Labels that exactly the operator's pods have; members' network policies let these in. */}}
+{{/* Selector labels of the operator's pods; members' network policies let these in. */}}
 {{- define "operator.selector" -}}
 app.kubernetes.io/name: ensemble-operator
 app.kubernetes.io/instance: {{ .Release.Name }}
@@ -74,7 +74,7 @@ tolerations: {{- toYaml . | nindent 2 }}
 {{ include "operator.name" . }}-console
 {{- end -}}
 
-{{/* Labels that exactly the console's pod has; members' network policies let it in. */}}
+{{/* Selector labels of the console's pod; members' network policies let it in. */}}
 {{- define "console.selector" -}}
 app.kubernetes.io/name: ensemble-console
 app.kubernetes.io/instance: {{ .Release.Name }}

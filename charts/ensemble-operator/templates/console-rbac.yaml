@@ -6,7 +6,7 @@
 - apiGroups: [""]
   resources: [pods]
   verbs: [list]
-# The authority of the members' certificates. Its name is known, so ConfigMaps are never listed.
+# The CA of the members' certificates. Its name is known, so ConfigMaps are never listed.
 - apiGroups: [""]
   resources: [configmaps]
   verbs: [get]
@@ -18,7 +18,7 @@
 {{- $clusterName := include "operator.clusterName" . }}
 {{- range $role, $verbs := dict "look" list "read" (list "get") "edit" (list "get" "update") }}
 ---
-# For people in any console, also one that the plugin runs. It is not part of view, edit or admin.
+# For users of any console, including the plugin's. Not aggregated into view, edit or admin.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -43,7 +43,7 @@ metadata:
   name: console.{{ $clusterName }}
   labels: {{- $labels | nindent 4 }}
 rules:
-# Ask who a user is, and what they may do.
+# Authenticate and authorise users.
 - apiGroups: [authentication.k8s.io]
   resources: [tokenreviews]
   verbs: [create]
@@ -87,7 +87,7 @@ subjects: {{ toJson (list $subject) }}
 {{- end }}
 ---
 # 'kubectl ensemble console' sends the user's token to the Service that these labels name. They are
-# on a ClusterRole, because nobody can write one with the rights of a namespace.
+# on a ClusterRole, because nobody can write one with namespaced permissions.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

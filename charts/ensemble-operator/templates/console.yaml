@@ -15,7 +15,7 @@ metadata:
   namespace: {{ .Release.Namespace }}
   labels: {{- include "console.labels" . | nindent 4 }}
 spec:
-  # Logins are in its memory.
+  # Login sessions are kept in memory.
   replicas: 1
   selector:
     matchLabels: {{- include "console.selector" . | nindent 6 }}

@@ -1,4 +1,4 @@
-{{- /* As templates, since Helm never upgrades what is in a chart's folder "crds". */}}
+{{- /* As templates, since Helm never upgrades what is in a chart's "crds" directory. */}}
 {{- if .Values.crds.install }}
 {{- range $path, $_ := .Files.Glob "files/*.yaml" }}
 {{- $crd := $.Files.Get $path | fromYaml }}

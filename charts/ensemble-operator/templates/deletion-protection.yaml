@@ -1,4 +1,4 @@
-{{- /* What spec.deletionProtection does. By the API server itself: it holds without an operator that
+{{- /* Enforces spec.deletionProtection in the API server, so it works even if no operator
 runs, and ends when the chart is uninstalled. */}}
 {{- $name := include "operator.clusterName" . }}
 apiVersion: admissionregistration.k8s.io/v1
@@ -17,7 +17,7 @@ spec:
     {{- with include "operator.watched" . }}{{ . | nindent 4 }}{{ end }}
   validations:
   - expression: "!has(oldObject.spec.deletionProtection) || !oldObject.spec.deletionProtection"
-    message: Expected spec.deletionProtection to be false, to delete it with all that it has
+    message: Deletion protection is on. Set spec.deletionProtection to false to delete this Ensemble
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -28,15 +28,15 @@ spec:
   policyName: {{ $name }}
   validationActions: [Deny]
 ---
-# What holds the data: a namespace, whose deletion takes volumes first and asks for each object only
-# later, and the volumes' claims. It is asked about each Ensemble of the namespace.
+# Protects the volume claims and the namespace, whose deletion would remove the volumes before it
+# reaches the Ensemble. Evaluated for each Ensemble in the namespace.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
   name: data.{{ $name }}
   labels: {{- include "operator.labels" . | nindent 4 }}
 spec:
-  # Without the definition there is no Ensemble to ask about, and namespaces can still be deleted.
+  # Without the CRD there are no Ensembles to check, and namespaces must remain deletable.
   failurePolicy: Ignore
   paramKind: { apiVersion: ensemble.dev/v1, kind: Ensemble }
   matchConstraints:
@@ -67,8 +67,8 @@ spec:
       !has(params.spec.deletionProtection) || !params.spec.deletionProtection ||
       !variables.hasItsData
     messageExpression: >-
-      'Expected spec.deletionProtection of the Ensemble ' + params.metadata.name +
-      ' to be false, to delete its data'
+      'Deletion protection is on. Set spec.deletionProtection of the Ensemble ' +
+      params.metadata.name + ' to false to delete its data'
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -81,7 +81,7 @@ spec:
   validationActions: [Deny]
 {{- if .Values.crds.keep }}
 ---
-# The API server asks nobody about the Ensembles that go with the definition: it has to stay.
+# Deleting the CRD deletes all Ensembles without admission checks, so it is protected too.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -98,7 +98,7 @@ spec:
       resourceNames: [ensembles.ensemble.dev]
   validations:
   - expression: "false"
-    message: Expected the operator to be uninstalled first, as every Ensemble goes with its definition
+    message: Deleting this CRD would delete every Ensemble. Uninstall the operator first
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

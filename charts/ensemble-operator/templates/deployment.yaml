@@ -22,7 +22,7 @@ spec:
       {{- with .Values.priorityClassName }}
       priorityClassName: {{ . }}
       {{- end }}
-      # Longer than the work at hand may take: a leader that stops gives its lease back.
+      # Long enough to finish running reconciles and release the lease.
       terminationGracePeriodSeconds: 30
       {{- include "operator.podSettings" . | nindent 6 }}
       affinity:
@@ -39,8 +39,8 @@ spec:
       - name: operator
         image: {{ $image | quote }}
         imagePullPolicy: {{ .Values.image.pullPolicy }}
-        # What it looks after is small and changes rarely: room for much garbage, as servers have
-        # it, would be most of its memory.
+        # The operator's state is small and changes rarely. With the servers' heap settings,
+        # garbage would take most of its memory.
         command:
         - node
         - --max-semi-space-size=1
@@ -61,7 +61,7 @@ spec:
           valueFrom: { fieldRef: { apiVersion: v1, fieldPath: metadata.name } }
         - name: POD_NAMESPACE
           valueFrom: { fieldRef: { apiVersion: v1, fieldPath: metadata.namespace } }
-        # Of the C library, which takes memory for each thread otherwise.
+        # Otherwise glibc allocates a malloc arena for each thread.
         - { name: MALLOC_ARENA_MAX, value: "2" }
         ports:
         - { name: http, containerPort: 8080, protocol: TCP }

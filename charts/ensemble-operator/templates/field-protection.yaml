@@ -1,4 +1,4 @@
-{{- /* An older definition drops the fields that it lacks from all objects, without a word. The
+{{- /* An older CRD silently prunes the fields that it lacks from all objects. The
 operator names the fields in use on its lease.
 
 Both objects stay as the CRDs do. An API server that has once had no such policy shows later ones
@@ -29,7 +29,7 @@ spec:
     expression: >-
       params.metadata.?annotations['ensemble.dev/fields-in-use'].orValue('').split(' ')
       .filter(word, word.startsWith(object.spec.names.kind + ':')).map(word, word.split(':')[1])
-  # The fields that the former and the new definition have
+  # The fields of the old and the new CRD
   - name: known
     expression: >-
       [oldObject, object].map(crd, variables.used.filter(path,
@@ -43,9 +43,9 @@ spec:
   validations:
   - expression: size(variables.dropped) == 0
     messageExpression: >-
-      'Expected a definition with all fields in use, but this one would drop spec.' +
+      'This CRD lacks fields that are in use, and would drop spec.' +
       variables.dropped.join(', spec.') + ' from each ' + object.spec.names.kind +
-      '. Go forward again and remove these fields first. To drop them anyway, run: ' +
+      '. Upgrade again and remove these fields first. To drop them anyway, run: ' +
       'kubectl delete validatingadmissionpolicybinding {{ $name }}'
 ---
 apiVersion: admissionregistration.k8s.io/v1

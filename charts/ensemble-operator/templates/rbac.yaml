@@ -1,13 +1,13 @@
 {{- define "operator.rules" -}}
-# Read and watch what is wanted; "patch" is for the finalizer of those whose data is to go too.
+# Watch Ensembles; "patch" is for the finalizer of those whose volumes are deleted with them.
 - apiGroups: [ensemble.dev]
   resources: [ensembles]
   verbs: [get, list, watch, patch]
-# Say what is there.
+# Write their status.
 - apiGroups: [ensemble.dev]
   resources: [ensembles/status]
   verbs: [patch]
-# Own children that keep their Ensemble from going first, where the API server asks who may.
+# Set blockOwnerDeletion on children, where the API server enforces owner reference permissions.
 - apiGroups: [ensemble.dev]
   resources: [ensembles/finalizers]
   verbs: [update]
@@ -16,12 +16,12 @@
 - apiGroups: [""]
   resources: [configmaps]
   verbs: [get, list, watch, create, patch, delete]
-# "delete" is for one that makes smaller volumes than are wanted, which cannot be changed: it goes
-# without its pods, and the next one adopts them.
+# "delete" is for volume expansion: claim templates are immutable, so the StatefulSet is deleted
+# without its pods, and its replacement adopts them.
 - apiGroups: [apps]
   resources: [statefulsets]
   verbs: [get, list, watch, create, patch, delete]
-# Those that an Ensemble may have no use for any more.
+# Optional children, which are deleted when no longer needed.
 - apiGroups: [""]
   resources: [services, serviceaccounts]
   verbs: [list, watch, create, patch, delete]
@@ -40,12 +40,12 @@
 - apiGroups: [""]
   resources: [pods]
   verbs: [list, watch, patch, delete]
-# Let volumes grow, and write on them which ensemble's data they have; delete those of members that
+# Expand claims, and annotate them with their ensemble's identity; delete those of members that
 # were removed, where the spec says so, and of those that move to another node.
 - apiGroups: [""]
   resources: [persistentvolumeclaims]
   verbs: [list, watch, patch, delete]
-# Backups: what is wanted, what is there, and the restore with which a new Ensemble begins.
+# Backups: watch the resources, write their status, and create the restore for a bootstrap.
 # A restore gets a finalizer while stopped members wait for its data.
 - apiGroups: [ensemble.dev]
   resources: [ensemblebackupstores, ensemblebackupschedules, ensemblebackups, ensemblerestores]
@@ -60,7 +60,7 @@
   - ensemblebackups/status
   - ensemblerestores/status
   verbs: [patch]
-# Own children, where the API server asks who may.
+# Set blockOwnerDeletion on their children.
 - apiGroups: [ensemble.dev]
   resources:
   - ensemblebackupstores/finalizers
@@ -72,15 +72,15 @@
 - apiGroups: [apps]
   resources: [deployments]
   verbs: [list, watch, create, patch, delete]
-# "delete" is for a Job whose node is lost: it begins again. Jobs also find room for members.
+# "delete" is for retrying a Job whose node is lost. Jobs also probe for node capacity.
 - apiGroups: [batch]
   resources: [jobs]
   verbs: [list, watch, create, delete]
-# Say what was done.
+# Record Events.
 - apiGroups: [events.k8s.io]
   resources: [events]
   verbs: [create, patch]
-# Say who refuses a pod: only Events of StatefulSets do.
+# Find out why a pod was rejected, which only Events show.
 - apiGroups: [""]
   resources: [events]
   verbs: [list]
@@ -91,7 +91,7 @@
   verbs: [get, create, patch, delete]
 {{- end }}
 {{- if .Values.rbac.monitoring }}
-# What an Ensemble may have made for the Prometheus operator.
+# Optional objects for the Prometheus operator.
 - apiGroups: [monitoring.coreos.com]
   resources: [servicemonitors, prometheusrules]
   verbs: [get, create, patch, delete]
@@ -147,7 +147,7 @@ subjects:
 ---
 {{- end }}
 {{- if .Values.watchNamespaces }}
-# To let go of an Ensemble whose namespace is being deleted: the role below may go first.
+# To remove an Ensemble's finalizer during namespace deletion: the role below may be deleted first.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -200,10 +200,9 @@ subjects:
 - {{ toYaml $subject | nindent 2 | trim }}
 ---
 {{- end }}
-# In its own namespace: the lease by which one of the release's pods leads. No other can be written:
-# in an upgrade from the first build of 0.1.0, where every release had the lease
-# "ensemble-operator", the old pods lead no more once this is there, and the new ones read it to
-# wait for their end.
+# The leader election lease, in the release's namespace. No other lease can be written. In an
+# upgrade from the first build of 0.1.0, where every release used the lease "ensemble-operator",
+# this ends the old pods' leadership. The new pods read that lease to wait for them.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -235,7 +234,7 @@ roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $name }}-lea
 subjects:
 - {{ toYaml $subject | nindent 2 | trim }}
 ---
-# For people: who may look at a namespace, or change what is in it, may do so with its Ensembles.
+# Extends the permissions of users who may view or edit a namespace to its Ensembles.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

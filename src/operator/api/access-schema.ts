@@ -44,7 +44,7 @@ const LOAD_BALANCER_RULES: readonly Rule[] = [
 
 const LOAD_BALANCER_FIELDS = {
   annotations: textMap("Annotations of the Service.", ANNOTATION_LENGTH_MAX),
-  loadBalancerClass: text("The class of the load balancer; the cluster's default unless set."),
+  loadBalancerClass: text("The load balancer class. Defaults to the cluster's."),
   loadBalancerSourceRanges: list(
     "Addresses from which the load balancer accepts connections; all unless set.",
     text("A range such as 10.0.0.0/8.", RANGE_LENGTH_MAX),
@@ -53,8 +53,8 @@ const LOAD_BALANCER_FIELDS = {
 };
 
 const CLIENT_PORT =
-  "Its port, which can change at any time. Members keep listening at 2181, or at their " +
-  "first port.";
+  "The Service port; can be changed at any time. Members keep listening on 2181, or on the " +
+  "port that they were created with.";
 
 function dnsLabel(description: string) {
   return matching(description, LABEL_LENGTH_MAX, {
@@ -64,21 +64,21 @@ function dnsLabel(description: string) {
 }
 
 const ALIASES = keyedList(
-  "More Services for the members, such as those of the servers that they have replaced. They " +
-    "begin when an import has ended. An existing Service is taken over only if its annotation " +
-    "ensemble.dev/successor names this ensemble.",
+  "Additional Services for the members, such as those of replaced servers. Created after any " +
+    "import has completed. An existing Service is taken over only if its ensemble.dev/successor " +
+    "annotation names this ensemble.",
   choice("A Service.", {
     name: required(dnsLabel("Its name.")),
     port: required(whole("Its port.", [1, PORT_MAX])),
-    clusterIP: text("Its address, or None; any free one unless set.", RANGE_LENGTH_MAX),
+    clusterIP: text("Its cluster IP, or None. Allocated if unset.", RANGE_LENGTH_MAX),
   }),
   32,
   "name",
 );
 
 const POD_ALIASES = choice(
-  "Host names of former pods, as HOST.SERVICE. Each leads to the Service for clients, with its " +
-    "port. They begin like aliases.",
+  "Host names of former pods, as HOST.SERVICE. Each resolves to the client Service and uses " +
+    "its port. Created at the same time as aliases.",
   {
     service: required(dnsLabel("The name of their headless Service.")),
     hosts: required(setOf("The names of the pods.", dnsLabel("A name such as zk-0."), 99)),
@@ -88,14 +88,14 @@ const POD_ALIASES = choice(
 /** `spec.service` */
 export const SERVICE_SCHEMA = group("How clients reach the members.", {
   client: group(
-    "The Service for all members that serve clients; it has the name of the ensemble.",
+    "The client Service, named after the ensemble. It selects all members that serve clients.",
     {
       type: preset(
         word("The type of the Service.", ["ClusterIP", "NodePort", "LoadBalancer"]),
         "ClusterIP",
       ),
       port: preset(whole(CLIENT_PORT, [1024, PORT_MAX]), 2181),
-      nodePort: whole("The port on every node; any free one unless set.", [1, PORT_MAX]),
+      nodePort: whole("The node port. Allocated if unset.", [1, PORT_MAX]),
       ...LOAD_BALANCER_FIELDS,
     },
     [
@@ -130,13 +130,13 @@ export const METRICS_SCHEMA = group("Objects for Prometheus and Grafana.", {
   serviceMonitor: group("A ServiceMonitor for the members.", {
     enabled: preset(flag("Whether to create it."), false),
     labels: textMap("Labels by which Prometheus selects it.", LABEL_LENGTH_MAX),
-    intervalSeconds: preset(whole("Seconds between two scrapes.", [1, 3600]), 30),
+    intervalSeconds: preset(whole("Scrape interval, in seconds.", [1, 3600]), 30),
   }),
   rules: group("A PrometheusRule with alerts.", {
     enabled: preset(flag("Whether to create it."), false),
     labels: textMap("Labels by which Prometheus selects it.", LABEL_LENGTH_MAX),
     thresholds: choice(
-      "Other limits for these alerts. Commands and conditions keep the defaults.",
+      "Overrides alert thresholds. Commands and conditions keep the defaults.",
       Object.fromEntries(
         Object.entries(THRESHOLDS).map(([name, { per, description }]) => [
           name,
@@ -145,19 +145,19 @@ export const METRICS_SCHEMA = group("Objects for Prometheus and Grafana.", {
       ),
     ),
     runbookUrl: matching(
-      "Address of a copy of docs/runbooks, for the annotation runbook_url of alerts.",
+      "URL of a copy of docs/runbooks, for the runbook_url annotation of alerts.",
       NAME_LENGTH_MAX,
       {
         pattern: "^https?://[^ {}]+$",
-        expected: "an address that begins with http:// or https://",
+        expected: "a URL that begins with http:// or https://",
       },
     ),
   }),
   // A default would reach every object, and an older operator refuses unknown fields.
   dashboard: choice("A ConfigMap with a dashboard, for Grafana's sidecar.", {
     enabled: preset(flag("Whether to create it."), false),
-    labels: textMap("More labels; grafana_dashboard is 1 unless set.", LABEL_LENGTH_MAX),
-    annotations: textMap("Annotations, such as the one for a folder.", ANNOTATION_LENGTH_MAX),
+    labels: textMap("Extra labels; grafana_dashboard defaults to 1.", LABEL_LENGTH_MAX),
+    annotations: textMap("Annotations, such as the Grafana folder.", ANNOTATION_LENGTH_MAX),
   }),
 });
 
@@ -177,8 +177,8 @@ export const NETWORK_POLICY_SCHEMA = group(
       64,
     ),
     egress: optionalList(
-      "If set, even to an empty list, members and the pods of backups may connect to each " +
-        "other, to name servers, and as these rules say, such as to a bucket or a KDC.",
+      "Egress rules, such as for S3 or a KDC. If set, even to an empty list, members and " +
+        "backup pods may connect only to each other, to DNS, and as these rules allow.",
       handedOn("A rule as in a NetworkPolicy."),
       64,
     ),

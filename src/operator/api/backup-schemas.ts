@@ -1,6 +1,6 @@
 /**
- * The schemas of the kinds for backups: where archives are, what is archived when, single backups,
- * and restores. Kubernetes checks the objects, so the operator reads them without another check.
+ * Schemas of the backup resources: stores, schedules, one-off backups and restores. Kubernetes
+ * validates the objects, so the operator does not validate them again.
  */
 import { BACKUP_STATUS, RESTORE_STATUS, SCHEDULE_STATUS, STORE_STATUS } from "./backup-status.ts";
 import {
@@ -28,9 +28,9 @@ const COUNT_MAX = 1000;
 const TRANSACTIONS_MAX = 2_000_000_000;
 const DEADLINE_SECONDS_MAX = 604_800;
 
-/** The fields that choose an archived moment. They are the same wherever data is restored. */
+/** The fields that select a recovery target. They are the same wherever data is restored. */
 export const MOMENT_FIELDS = {
-  backup: objectName("An EnsembleBackup in the same namespace. Without it, name a store."),
+  backup: objectName("An EnsembleBackup in the same namespace. If unset, store is required."),
   store: STORE,
   archive: text(
     "The name of the archive in the store, if the store has several: status.ensembleUid of the " +
@@ -38,15 +38,15 @@ export const MOMENT_FIELDS = {
     100,
   ),
   time: matching(
-    "Restore the last moment up to this time. Without a moment, restore the newest.",
+    "Recovery target: the last transaction up to this time. Without a target, restores the latest.",
     64,
     {
       pattern: "^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9:.]+(Z|[+-][0-9]{2}:[0-9]{2})$",
-      expected: "a time with its zone, such as 2026-12-18T14:00:00Z",
+      expected: "a time with a time zone, such as 2026-12-18T14:00:00Z",
     },
   ),
-  zxid: zxid("Restore the moment after this transaction."),
-  before: zxid("Restore the moment before this transaction."),
+  zxid: zxid("Recovery target: restore up to and including this transaction."),
+  before: zxid("Recovery target: restore up to, but not including, this transaction."),
   identitySecretName: objectName(
     "A Secret whose entry 'identity' is the private key of an encrypted archive.",
   ),
@@ -67,21 +67,18 @@ export const MOMENT_RULES = [
 ];
 
 const STORE_SPEC = choice(
-  "Where the archives are: exactly one of s3, volume and nfs.",
+  "The storage location: exactly one of s3, volume and nfs.",
   {
-    s3: choice("A bucket of S3 or of a compatible service.", {
+    s3: choice("An S3 or S3-compatible bucket.", {
       bucket: required(text("The name of the bucket.", 255)),
       prefix: text("The prefix of all objects in the bucket.", 512),
       region: text("The region of the bucket.", 64),
       endpoint: text("The URL of the service, if it is not AWS.", 512),
-      pathStyle: flag(
-        "Whether the bucket is in the path of URLs, not in the host name; by default true " +
-          "with an endpoint.",
-      ),
+      pathStyle: flag("Whether to use path-style URLs. Defaults to true if endpoint is set."),
       singleWriter: preset(
         flag(
-          "Whether to accept a service that cannot refuse to overwrite objects. Then let only " +
-            "one schedule or backup write at a time.",
+          "Whether to accept an object store without conditional writes. If true, let only one " +
+            "schedule or backup write at a time.",
         ),
         false,
       ),
@@ -90,19 +87,18 @@ const STORE_SPEC = choice(
           "the identity of their service account.",
       ),
     }),
-    volume: choice("A volume. One node at a time can use most volumes, so all pods go there.", {
+    volume: choice("A volume. All its pods run on one node, as most volumes are ReadWriteOnce.", {
       claimName: required(objectName("The PersistentVolumeClaim, in the same namespace.")),
     }),
-    nfs: choice("A folder of an NFS server.", {
+    nfs: choice("An NFS export.", {
       server: required(text("The name or address of the server.")),
-      path: required(text("The exported folder.", 1024)),
+      path: required(text("The exported directory.", 1024)),
     }),
     serviceAccountName: objectName("The service account of the pods that use the store."),
     podTemplate: STORE_POD_SCHEMA,
     commonMetadata: COMMON_METADATA_SCHEMA,
     recipients: list(
-      "Public keys that can open what is archived from now on. Without them, archives are not " +
-        "encrypted.",
+      "Public keys for which new backups are encrypted. If empty, archives are not encrypted.",
       text("A public key from `ensemble backup keygen`.", 512),
       20,
     ),
@@ -116,18 +112,19 @@ const STORE_SPEC = choice(
 );
 
 const RETENTION = group(
-  "How long moments stay restorable. Without any of these fields, nothing is ever removed.",
+  "The retention policy. If no field is set, nothing is ever deleted.",
   {
-    all: matching("Keep every moment for this time, such as 7d or 12h.", 16, {
+    all: matching("The point-in-time recovery window, such as 7d or 12h.", 16, {
       pattern: "^[1-9][0-9]*[smhdw]$",
       expected: "a number and a unit, such as 7d",
     }),
-    daily: whole("Keep one backup of each of the last days.", [0, COUNT_MAX]),
-    weekly: whole("Keep one backup of each of the last weeks.", [0, COUNT_MAX]),
-    monthly: whole("Keep one backup of each of the last months.", [0, COUNT_MAX]),
+    daily: whole("Number of daily backups to keep.", [0, COUNT_MAX]),
+    weekly: whole("Number of weekly backups to keep.", [0, COUNT_MAX]),
+    monthly: whole("Number of monthly backups to keep.", [0, COUNT_MAX]),
     formerArchives: optionalList(
-      "Other ended archives that this retention covers. It always covers those from before this " +
-        "Ensemble's restores and recoveries. Ignored if the Ensemble began with copied volumes.",
+      "Other inactive archives to apply retention to. Those from before this Ensemble's " +
+        "restores and recoveries are always covered. Ignored if the Ensemble started from copied " +
+        "volumes.",
       matching("The name of an archive.", 100, {
         pattern: "^[A-Za-z0-9_][A-Za-z0-9_.-]*(~[0-9]+)?$",
         expected: "the name of an archive, as in the status of the store",
@@ -147,24 +144,21 @@ const RETENTION = group(
   ],
 );
 
-const SCHEDULE_SPEC = choice("What is archived, and how long.", {
+const SCHEDULE_SPEC = choice("What to archive, and its retention.", {
   ensemble: required(ENSEMBLE),
   store: required(STORE),
   schedule: preset(
-    text(
-      "When the archive is restored in memory as a test, and gets a new base, as in a crontab.",
-      100,
-    ),
+    text("Cron schedule for the in-memory restore test and a new base backup.", 100),
     "0 2 * * *",
   ),
   timeZone: preset(text("The time zone of the schedule.", 64), "UTC"),
   baseAfter: preset(
-    whole("Add a base after this many transactions, too.", [1000, TRANSACTIONS_MAX]),
+    whole("Also take a base backup after this many transactions.", [1000, TRANSACTIONS_MAX]),
     10_000_000,
   ),
   retention: RETENTION,
-  suspended: preset(flag("Whether to stop archiving. The archive stays."), false),
-  resources: handedOn("Resources of the container that archives."),
+  suspended: preset(flag("Whether to suspend archiving. The archive is kept."), false),
+  resources: handedOn("Resources of the archiver container."),
 });
 
 const BACKUP_SPEC = choice(
@@ -173,26 +167,31 @@ const BACKUP_SPEC = choice(
     ensemble: required(ENSEMBLE),
     store: required(STORE),
     deadlineSeconds: preset(
-      whole("Seconds after which the backup has failed.", [10, DEADLINE_SECONDS_MAX]),
+      whole("Timeout for the backup, in seconds.", [10, DEADLINE_SECONDS_MAX]),
       3600,
     ),
     resources: handedOn("Resources of the container that writes the backup."),
   },
-  [{ rule: "self == oldSelf", message: "Expected the backup to be as before: create another" }],
+  [
+    {
+      rule: "Expected an unchanged spec: create a new backup instead",
+      message: "Expected the backup to be as before: create another",
+    },
+  ],
 );
 
 const RESTORE_SPEC = choice(
-  "The Ensemble whose data is replaced, and the moment to go back to.",
+  "The Ensemble whose data is replaced, and the recovery target.",
   {
     ensemble: required(ENSEMBLE),
     ...MOMENT_FIELDS,
     ensembleUid: text(
-      "Consent to replace all data of this ensemble: its status.ensembleUid. Without it, the " +
-        "status only shows what would be restored. A restored ensemble has another one.",
+      "Set to the Ensemble's status.ensembleUid to confirm replacing all its data. If unset, " +
+        "the status only shows what would be restored. A restore changes status.ensembleUid.",
       64,
     ),
     deadlineSeconds: preset(
-      whole("Seconds that reading the archive may take.", [10, DEADLINE_SECONDS_MAX]),
+      whole("Timeout for reading the archive, in seconds.", [10, DEADLINE_SECONDS_MAX]),
       3600,
     ),
     resources: handedOn("Resources of the container that reads the archive."),
@@ -220,7 +219,7 @@ export const BACKUP_KINDS: readonly BackupKind[] = [
     kind: "EnsembleBackupStore",
     plural: "ensemblebackupstores",
     shortName: "ensstore",
-    description: "A place for archives of Ensembles.",
+    description: "A storage location for backup archives.",
     spec: STORE_SPEC,
     status: STORE_STATUS,
     columns: [
@@ -235,7 +234,8 @@ export const BACKUP_KINDS: readonly BackupKind[] = [
     kind: "EnsembleBackupSchedule",
     plural: "ensemblebackupschedules",
     shortName: "enssched",
-    description: "Archives every moment of an Ensemble, and tests the archive regularly.",
+    description:
+      "Continuously archives an Ensemble for point-in-time recovery, with restore tests.",
     spec: SCHEDULE_SPEC,
     status: SCHEDULE_STATUS,
     columns: [
@@ -249,7 +249,7 @@ export const BACKUP_KINDS: readonly BackupKind[] = [
     kind: "EnsembleBackup",
     plural: "ensemblebackups",
     shortName: "ensbackup",
-    description: "A backup of an Ensemble, taken once.",
+    description: "An on-demand backup of an Ensemble.",
     spec: BACKUP_SPEC,
     status: BACKUP_STATUS,
     columns: [OF, PHASE, TIME, ["Nodes", "integer", ".status.nodeCount"]],
@@ -258,7 +258,7 @@ export const BACKUP_KINDS: readonly BackupKind[] = [
     kind: "EnsembleRestore",
     plural: "ensemblerestores",
     shortName: "ensrestore",
-    description: "Replaces the data of an Ensemble with an archived moment.",
+    description: "Restores an Ensemble to a point in time, replacing its data.",
     spec: RESTORE_SPEC,
     status: RESTORE_STATUS,
     columns: [OF, PHASE, TIME, ["Nodes", "integer", ".status.nodeCount"]],

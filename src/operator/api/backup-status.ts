@@ -1,4 +1,4 @@
-/** The schemas of what the operator reports about the kinds for backups. */
+/** Status schemas of the backup resources. */
 import { string } from "valibot";
 import {
   describe,
@@ -20,7 +20,7 @@ const CONDITION = open("", {
   observedGeneration: int64("The observed metadata.generation."),
   lastTransitionTime: describe("When the status changed last.", string(), { format: "date-time" }),
   reason: text("The phase.", 64),
-  message: line("Details for people.", 32_768),
+  message: line("Human-readable details.", 32_768),
 });
 
 function statusOf<Fields extends Entries>(phases: string, fields: Fields) {
@@ -49,7 +49,7 @@ const MOMENT = {
   archive: longLine("The name of the archive in the store."),
   zxid: longLine("The last transaction that it contains."),
   time: time("The time of that transaction."),
-  nodeCount: int64("The number of nodes."),
+  nodeCount: int64("The number of znodes."),
 };
 
 export const STORE_STATUS = statusOf("Listing, Listed, NotListed or Refused.", {
@@ -57,13 +57,13 @@ export const STORE_STATUS = statusOf("Listing, Listed, NotListed or Refused.", {
     archive: longLine("Its name, for spec.archive of a restore."),
     namespace: longLine("The namespace of the Ensemble that was archived, if that is known."),
     ensemble: longLine("The name of that Ensemble."),
-    ranges: listOf("The times that can be restored; the last ten ranges, if there are gaps.", {
-      from: time("The first time."),
-      to: time("The last time. A running schedule has added later ones since."),
+    ranges: listOf("The restorable time ranges; the last ten, if there are gaps.", {
+      from: time("Start of the range."),
+      to: time("End of the range when it was listed. A running schedule extends it."),
     }),
   }),
   listedTime: time("When the archives were listed."),
-  triedTime: time("When that was last tried."),
+  triedTime: time("When a listing was last attempted."),
   triedFor: longLine("A digest of the store and its users at that time."),
 });
 
@@ -71,11 +71,11 @@ export const SCHEDULE_STATUS = statusOf(
   "Starting, Archiving, NotArchiving, Suspended or Refused.",
   {
     archive: longLine("The name of the archive in the store."),
-    from: time("The oldest moment that can be restored."),
-    to: time("The newest moment that can be restored. It counts only while NotArchiving."),
+    from: time("The earliest restorable point in time."),
+    to: time("The latest restorable point in time. Meaningful only while NotArchiving."),
     gaps: int64("The number of gaps in the archive."),
-    lastBaseTime: time("When the archive got its last base."),
-    lastVerifiedTime: time("When the archive was last restored as a test."),
+    lastBaseTime: time("Time of the last base backup."),
+    lastVerifiedTime: time("Time of the last restore test."),
   },
 );
 
@@ -85,8 +85,8 @@ export const RESTORE_STATUS = statusOf(
   "Preparing, AwaitsConsent, Restoring, Complete, Failed or Refused.",
   {
     ...MOMENT,
-    checksum: longLine("The checksum of the data that members get."),
-    refusedFor: longLine("A digest of the last try that the archive could not serve."),
+    checksum: longLine("The checksum of the restored data."),
+    refusedFor: longLine("A digest of the last attempt that the archive could not satisfy."),
   },
 );
 

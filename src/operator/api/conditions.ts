@@ -20,7 +20,7 @@ interface ConditionRow {
 }
 
 const FORMING = "The ensemble has not served yet.";
-const NOT_OBSERVED = "No member answered the operator.";
+const NOT_OBSERVED = "The operator cannot reach any member.";
 const AS_PROGRESSING = "As in `Progressing`.";
 
 const TABLE = {
@@ -32,7 +32,7 @@ const TABLE = {
       AsWanted: { status: "True", meaning: "The ensemble matches the spec." },
       Forming: { status: "False", meaning: FORMING },
       Importing: { status: "False", meaning: "Imported servers are still members." },
-      NoQuorum: { status: "False", meaning: "No quorum of the voters serves." },
+      NoQuorum: { status: "False", meaning: "The ensemble has no quorum." },
       MembersNotReady: { status: "False", meaning: "A member is missing or not synchronised." },
       MembershipDiffers: {
         status: "False",
@@ -57,17 +57,17 @@ const TABLE = {
       Recovering: {
         status: "True",
         meaning:
-          "The ensemble is being rebuilt from its survivor, with the consent in " +
-          "`spec.recovery`, or from copied volumes.",
+          "The ensemble is being rebuilt from the survivor named in `spec.recovery`, or from " +
+          "copied volumes.",
       },
       Scaling: { status: "True", meaning: "Members are being added or removed, one at a time." },
-      Rolling: { status: "True", meaning: "Pods are being replaced, one at a time." },
+      Rolling: { status: "True", meaning: "A rolling restart is replacing the pods." },
       Healing: { status: "True", meaning: "A member is being repaired or replaced." },
       Securing: {
         status: "True",
         meaning: "TLS, its certificates or SASL between members is changing.",
       },
-      ResizingVolumes: { status: "True", meaning: "Volumes are growing." },
+      ResizingVolumes: { status: "True", meaning: "Volumes are being expanded." },
       Hibernating: { status: "True", meaning: "Members are being stopped for hibernation." },
       Waking: {
         status: "True",
@@ -88,17 +88,16 @@ const TABLE = {
       NameTaken: {
         status: "False",
         meaning:
-          "An object of somebody else has a name that the members need. Choose another name " +
-          "for this one, or delete that object.",
+          "A name that the members need is taken by an unrelated object. Choose another name " +
+          "for the Ensemble, or delete that object.",
       },
       ObjectRefused: {
         status: "False",
-        meaning: "Kubernetes refuses an object that the members need; the message quotes it.",
+        meaning: "Kubernetes rejected an object that the members need; the message has the error.",
       },
       OperatorFails: {
         status: "False",
-        meaning:
-          "The operator has failed at this ensemble for five minutes; its log has the error.",
+        meaning: "Reconciling this ensemble has failed for five minutes; see the operator's log.",
       },
       SpecRefused: {
         status: "False",
@@ -109,7 +108,7 @@ const TABLE = {
     },
   },
   Stalled: {
-    meaning: "The operator needs help. Helm, Flux and Argo CD report this as a failure.",
+    meaning: "Manual intervention is needed. Helm, Flux and Argo CD report this as a failure.",
     reasons: {
       NotStalled: { status: "False", meaning: "The operator can continue." },
       DeadlineExceeded: { status: "True", meaning: AS_PROGRESSING },
@@ -122,15 +121,15 @@ const TABLE = {
   Degraded: {
     meaning: "Something is broken. The ensemble may not survive a second failure.",
     reasons: {
-      AsExpected: { status: "False", meaning: "Nothing is known to be broken." },
+      AsExpected: { status: "False", meaning: "No problems detected." },
       Starting: {
         status: "Unknown",
-        meaning: "No quorum serves yet, in the first minute of waking or of a restore.",
+        meaning: "No quorum yet, in the first minute after hibernation or of a restore.",
       },
       QuorumLost: { status: "True", meaning: "The ensemble has lost its quorum." },
       MemberUnavailable: {
         status: "True",
-        meaning: "A member does not serve, although it should.",
+        meaning: "A member is unexpectedly unavailable.",
       },
       NodeLost: {
         status: "True",
@@ -140,66 +139,66 @@ const TABLE = {
       MemberFault: {
         status: "True",
         meaning:
-          "A member serves, but has or just had other data than the rest, hardly any space on " +
-          "its disk, or an expired certificate or revocation list.",
+          "A member is serving, but its data has diverged (now or recently), its disk is " +
+          "almost full, or a certificate or revocation list has expired.",
       },
       VolumeLost: { status: "True", meaning: "A member's volume is gone or empty." },
       VolumeForeign: {
         status: "True",
         meaning: "A member's volume has the data of another ensemble; it is left alone.",
       },
-      PodUnschedulable: { status: "True", meaning: "No node takes a pod." },
+      PodUnschedulable: { status: "True", meaning: "A pod cannot be scheduled." },
       ImageUnavailable: { status: "True", meaning: "A pod's image cannot be pulled." },
       PodRefused: {
         status: "True",
         meaning:
-          "A quota, a policy or a webhook refuses a pod, or its node cannot mount a volume; the " +
-          "message quotes the reason.",
+          "A quota, a policy or a webhook rejected a pod, or its node cannot mount a volume; " +
+          "the message has the error.",
       },
       FilesUnusable: {
         status: "True",
         meaning:
           "A Secret, a file or a key that members need to start is missing or invalid. Running " +
-          "members serve on, and the operator changes none of them.",
+          "members keep serving, and the operator does not change them.",
       },
       SecretUnusable: {
         status: "True",
         meaning:
-          "A Secret for TLS is missing, invalid or somebody else's. Members keep the " +
-          "certificates that they have.",
+          "A TLS Secret is missing, invalid or has another owner. Members keep their current " +
+          "certificates.",
       },
       VolumeGrowthFailed: {
         status: "True",
-        meaning: "A volume did not grow; its claim has the reason.",
+        meaning: "Volume expansion failed; see the PersistentVolumeClaim.",
       },
       VolumeGrowthRefused: {
         status: "True",
         meaning:
-          "Kubernetes refuses a larger size for a claim: its StorageClass does not allow it, " +
+          "Kubernetes rejected the expansion of a claim: its StorageClass does not allow it, " +
           "or a quota is exhausted.",
       },
       NameTaken: {
         status: "True",
         meaning:
-          "An object that the members do not need, such as a Service or a policy, belongs to " +
-          "somebody else. The operator still manages the members.",
+          "The name of an optional object, such as a Service or a policy, is taken by an " +
+          "unrelated object. The operator still manages the members.",
       },
       ObjectRefused: {
         status: "True",
         meaning:
-          "Kubernetes refuses an object that the members do not need, such as a Service or a " +
-          "policy; the message quotes it. The operator still manages the members.",
+          "Kubernetes rejected an optional object, such as a Service or a policy; the message " +
+          "has the error. The operator still manages the members.",
       },
       NotObserved: { status: "Unknown", meaning: NOT_OBSERVED },
     },
   },
   QuorumAvailable: {
-    meaning: "A quorum of the voters serves.",
+    meaning: "The ensemble has a quorum.",
     reasons: {
-      QuorumServes: { status: "True", meaning: "A leader and enough voters serve." },
+      QuorumServes: { status: "True", meaning: "A leader and enough voters are serving." },
       Forming: { status: "False", meaning: FORMING },
       TooFewVoters: { status: "False", meaning: "Fewer voters than a quorum are running." },
-      NoLeader: { status: "False", meaning: "Enough voters run, but none of them leads." },
+      NoLeader: { status: "False", meaning: "Enough voters are running, but there is no leader." },
       Hibernated: { status: "False", meaning: HIBERNATED },
       NotObserved: { status: "Unknown", meaning: NOT_OBSERVED },
     },
@@ -224,7 +223,7 @@ const TABLE = {
   ConfigurationInSync: {
     meaning: "Every member runs with the settings of `spec.config`.",
     reasons: {
-      InSync: { status: "True", meaning: "All members that answer report these settings." },
+      InSync: { status: "True", meaning: "All reachable members report these settings." },
       ConfigurationRefused: {
         status: "False",
         meaning:

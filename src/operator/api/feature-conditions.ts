@@ -7,23 +7,23 @@ export const FEATURE_CONDITIONS = {
   FaultTolerant: {
     meaning: "The voters are placed so that a quorum survives the loss of any one node or zone.",
     reasons: {
-      SpreadOverZones: { status: "True", meaning: "The quorum depends on no node and no zone." },
+      SpreadOverZones: { status: "True", meaning: "The quorum survives a node or zone outage." },
       SpreadOverNodes: {
         status: "True",
         meaning:
-          "The quorum depends on no node. The nodes have no zones, or " +
+          "The quorum survives a node outage. The nodes have no zones, or " +
           "`spec.placement.spreadOverZones` is false.",
       },
       MajorityOnNode: {
         status: "False",
-        meaning: "No quorum is left without one node: move a member.",
+        meaning: "One node is a single point of failure: move a member.",
       },
       MajorityInZone: {
         status: "False",
-        meaning: "No quorum is left without one zone: move a member.",
+        meaning: "One zone is a single point of failure: move a member.",
       },
-      TooFewVoters: { status: "False", meaning: "Fewer than three voters survive no loss." },
-      NotPlaced: { status: "Unknown", meaning: "A voter has no node yet." },
+      TooFewVoters: { status: "False", meaning: "Fewer than three voters tolerate no failure." },
+      NotPlaced: { status: "Unknown", meaning: "A voter is not scheduled yet." },
       ZonesUnknown: {
         status: "Unknown",
         meaning: "The operator cannot read the nodes, or only some of them have a zone.",
@@ -32,25 +32,25 @@ export const FEATURE_CONDITIONS = {
   },
   MemorySufficient: {
     meaning:
-      "The members have enough memory for the data. It appears when a leader first reports " +
-      "that, or a member is killed for memory.",
+      "The members have enough memory for the data. Present once a leader has reported its " +
+      "memory usage, or a member was OOM-killed.",
     reasons: {
-      Sufficient: { status: "True", meaning: "The data takes less than 80 % of its room." },
-      NearlyFull: { status: "False", meaning: "The data will soon have no more room." },
-      WritesRefused: { status: "False", meaning: "Writes that add data are refused." },
+      Sufficient: { status: "True", meaning: "The data uses less than 80 % of its memory limit." },
+      NearlyFull: { status: "False", meaning: "The data is close to its memory limit." },
+      WritesRefused: { status: "False", meaning: "Writes that add data are rejected." },
       OOMKilled: {
         status: "False",
-        meaning: "A member was killed for memory in the last hour, or has not run since.",
+        meaning: "A member was OOM-killed in the last hour, or has not run since it was.",
       },
-      NotObserved: { status: "Unknown", meaning: "No leader reports the room for data." },
+      NotObserved: { status: "Unknown", meaning: "No leader reports its memory usage." },
     },
   },
   Healthy: {
     meaning:
-      "No member finds the condition of an alert in its own figures. It appears when a member " +
-      "first reports that. The operator does not act on it.",
+      "No alert is firing, as evaluated by each member on its own metrics. Present once a " +
+      "member has reported its alerts. The operator does not act on it.",
     reasons: {
-      NoAlert: { status: "True", meaning: "No member that answers reports an alert." },
+      NoAlert: { status: "True", meaning: "No reachable member reports an alert." },
       MemberWarning: {
         status: "False",
         meaning: "A member has had a warning for five minutes. The message names its runbook.",
@@ -60,15 +60,15 @@ export const FEATURE_CONDITIONS = {
     },
   },
   TlsInSync: {
-    meaning: "The members have the TLS and the certificates that `spec.tls` asks for.",
+    meaning: "The members' TLS settings and certificates match `spec.tls`.",
     reasons: {
       InSync: { status: "True", meaning: "Members use TLS, and no certificate is changing." },
-      Off: { status: "True", meaning: "Members use no TLS, and the spec does not ask for it." },
+      Off: { status: "True", meaning: "TLS is disabled, and the spec does not enable it." },
       Switching: { status: "False", meaning: "TLS is being turned on or off." },
-      Rotating: { status: "False", meaning: "A certificate or an authority is being replaced." },
+      Rotating: { status: "False", meaning: "A certificate or a CA is being rotated." },
       AwaitingClients: {
         status: "False",
-        meaning: "Clients get time to change their authority; the message says how long.",
+        meaning: "Waiting for clients to switch to the new CA; the message says until when.",
       },
       SecretUnusable: { status: "False", meaning: "As in `Degraded`." },
     },
@@ -89,18 +89,18 @@ export const FEATURE_CONDITIONS = {
       Joined: {
         status: "False",
         meaning:
-          "All members have all data. The old servers remain the only voters until " +
+          "All members have caught up. The old servers remain the only voters until " +
           "`spec.bootstrap.import.takeOver` is true.",
       },
-      TakingOver: { status: "False", meaning: "The members are getting their votes." },
+      TakingOver: { status: "False", meaning: "The members are being promoted to voters." },
       NoQuorum: {
         status: "False",
-        meaning: "No quorum serves, or none answers the operator.",
+        meaning: "There is no quorum, or the operator cannot reach it.",
       },
       ServersUnreachable: {
         status: "False",
         meaning:
-          "A client address in `servers` does not answer, or does not answer `srvr`. Add " +
+          "A client address in `servers` is unreachable, or does not respond to `srvr`. Add " +
           "`srvr` to `4lw.commands.whitelist` of the old servers.",
       },
       ServersUnlisted: {
@@ -115,9 +115,7 @@ export const FEATURE_CONDITIONS = {
       },
       AddressesUnusable: {
         status: "False",
-        meaning:
-          "A `server.N` line has the address 0.0.0.0, where others cannot find the server. Set " +
-          "its own address.",
+        meaning: "A `server.N` line has the wildcard address 0.0.0.0. Set a routable address.",
       },
       ReconfigDisabled: {
         status: "False",
@@ -126,8 +124,8 @@ export const FEATURE_CONDITIONS = {
       NotAllowed: {
         status: "False",
         meaning:
-          "The user of `authSecretName` may not reconfigure the old servers: use the super user, " +
-          "or one whom the access control list of `/zookeeper/config` lets write.",
+          "The user of `authSecretName` may not reconfigure the old servers: use the " +
+          "superuser, or a user with write permission in the ACL of `/zookeeper/config`.",
       },
       IdsTaken: {
         status: "False",
@@ -139,8 +137,8 @@ export const FEATURE_CONDITIONS = {
   },
   Recovered: {
     meaning:
-      "The ensemble continued with the data of one member after the loss of its quorum. " +
-      "Present only after `spec.recovery` was set, after a restore, and in a copy.",
+      "The ensemble was recovered from one member's data after quorum loss. Present only after " +
+      "`spec.recovery` was set, after a restore, and in a copy.",
     reasons: {
       Recovered: {
         status: "True",
@@ -164,14 +162,12 @@ export const FEATURE_CONDITIONS = {
       MembersSilent: {
         status: "False",
         meaning:
-          "Refused: a member that may still have its volume does not answer. Bring it back, or " +
+          "Refused: a member that may still have its volume is unreachable. Bring it back, or " +
           "delete its claim.",
       },
       SurvivorUnfit: {
         status: "False",
-        meaning:
-          "Refused: the survivor is not a voting member, does not answer, or lacks complete " +
-          "data.",
+        meaning: "Refused: the survivor is not a voter, is unreachable, or has incomplete data.",
       },
       SurvivorBehind: {
         status: "False",
@@ -186,7 +182,7 @@ export const FEATURE_CONDITIONS = {
       NotAccepted: {
         status: "False",
         meaning:
-          "Possible. The message reports what may be lost; to accept it, set " +
+          "Recovery is possible. The message reports what may be lost; to accept it, set " +
           "`spec.recovery.acceptDataLoss`.",
       },
       Paused: { status: "False", meaning: PAUSED },

@@ -79,7 +79,7 @@ export function open<Of extends Entries>(description: string, fields: Of): Field
   return describe(description, object as Field as Field<Shape<Of>>);
 }
 
-/** An object with only these fields, whose presence alone has a meaning. */
+/** A closed object without a default, so its presence can carry meaning. */
 export function choice<Of extends Entries>(
   description: string,
   fields: Of,
@@ -138,7 +138,7 @@ export function whole(description: string, [min, max]: readonly [number, number]
 const upTo = (maxLength: number) =>
   v.pipe(v.string("a string"), v.maxLength(maxLength, `at most ${maxLength} characters`));
 
-/** A text that may be empty. */
+/** A string that may be empty. */
 export function line(description: string, maxLength = 512): Field<string> {
   return describe(description, upTo(maxLength));
 }
@@ -151,7 +151,7 @@ export function time(description: string): Field<string> {
   return describe(description, upTo(64), { format: "date-time" });
 }
 
-/** A text of one form. */
+/** A string that matches a pattern. */
 export function matching(
   description: string,
   maxLength: number,
@@ -214,18 +214,18 @@ function optionalMap<Output>(description: string, value: Field<Output>, limits: 
   return expecting<Readonly<Record<string, Output>>>(limits.expected, describe(description, map));
 }
 
-/** Values by any keys, with the default `{}`. */
+/** A map with the default `{}`. */
 export function mapOf<Output>(description: string, value: Field<Output>, limits: MapLimits) {
   return preset(optionalMap(description, value, limits), {});
 }
 
-/** Texts by key, such as labels and annotations. */
+/** A string map, such as labels and annotations. */
 export function optionalTexts(description: string, valueLengthMax: number) {
-  const limits = { maxEntries: 64, expected: "texts by key" };
+  const limits = { maxEntries: 64, expected: "a map of strings" };
   return optionalMap(description, line("", valueLengthMax), limits);
 }
 
-/** Such texts with the default `{}`. */
+/** A string map with the default `{}`. */
 export function textMap(description: string, valueLengthMax: number) {
   return preset(optionalTexts(description, valueLengthMax), {});
 }
@@ -252,7 +252,7 @@ export function setOf<Item>(description: string, item: Field<Item>, maxItems: nu
   return array(description, item, maxItems, { "x-kubernetes-list-type": "set" });
 }
 
-/** A list whose items Kubernetes tells apart by one field. */
+/** A list that Kubernetes merges by a key field. */
 export function keyedList<Item>(
   description: string,
   item: Field<Item>,

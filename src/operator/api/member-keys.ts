@@ -1,8 +1,7 @@
 /**
- * Checks settings in `spec.config` that affect the operator. Some follow from what the operator
- * decides, and cannot be set. Others may be set, but not to values with which members would refuse
- * the operator: it asks them over their admin servers, and changes the membership as a client with
- * a password. The members' own checks of their settings are not part of this file.
+ * Validates the `spec.config` settings that affect the operator. Some are reserved for it. Others
+ * must not have values that lock it out: it queries the admin servers, and reconfigures as a client
+ * with a password. The members' own validation is not part of this file.
  */
 import { JAAS_KEY, KEY_FILE_KEY, SASL_STEP_KEYS, requiredSchemesOf } from "../login-settings.ts";
 import { isYes } from "../member-settings.ts";
@@ -41,7 +40,7 @@ interface Door {
   readonly isOpen: (value: string, config: Config) => boolean;
 }
 
-const NO_STORES = "because members get certificates only by spec.tls";
+const NO_STORES = "because member certificates are configured only in spec.tls";
 const METRICS_TLS = /^metricsProvider\.(?:httpsPort$|ssl\.)/u;
 
 const DOORS: readonly Door[] = [
@@ -56,7 +55,7 @@ const DOORS: readonly Door[] = [
     isOpen: isYes,
   },
   ...[KEY_FILE_KEY, JAAS_KEY].map((key): Door => {
-    const expected = "a path that begins with '/', because members have other working folders";
+    const expected = "an absolute path, because members use a different working directory";
     return { key, expected, isOpen: (value) => value.startsWith("/") };
   }),
   ...[SASL_STEP_KEYS[0], "sessionRequireClientSASLAuth"].map((key): Door => {
@@ -65,17 +64,17 @@ const DOORS: readonly Door[] = [
   }),
   {
     key: "enforce.auth.schemes",
-    expected: `a further scheme, unless ${JAAS_KEY} names a JAAS file`,
+    expected: `an additional scheme, unless ${JAAS_KEY} names a JAAS file`,
     isOpen: (_, config) => requiredSchemesOf(config).join() !== "sasl" || JAAS_KEY in config,
   },
   {
     key: "ensemble.maxFeeds",
-    expected: `more than 0, because ${SASL_STEP_KEYS[2]} leaves backups no other way in`,
+    expected: `more than 0, because backups need a feed when ${SASL_STEP_KEYS[2]} is set`,
     isOpen: (value, config) => Number(value) !== 0 || !isYes(config[SASL_STEP_KEYS[2]]),
   },
   {
     key: "admin.commandURL",
-    expected: "/commands, because the operator asks members there",
+    expected: "/commands, because the operator uses that path",
     isOpen: (value) => value === "/commands",
   },
   ...["sslQuorum", "admin.forceHttps", "admin.needClientAuth", "admin.portUnification"].map(
@@ -90,11 +89,11 @@ export function findKeyProblems(config: Config): ReadonlyMap<string, string> {
   const problems = new Map<string, string>();
   for (const [key, value] of entries) {
     if (isOperatorKey(withoutPrefix(key))) {
-      problems.set(key, `${key}: expected not to be set, because the operator sets it`);
+      problems.set(key, `${key}: must not be set, because the operator sets it`);
       continue;
     }
     if (METRICS_TLS.test(withoutPrefix(key))) {
-      problems.set(key, `${key}: expected not to be set, ${NO_STORES}`);
+      problems.set(key, `${key}: must not be set, ${NO_STORES}`);
       continue;
     }
     const door = DOORS.find((candidate) => candidate.key === withoutPrefix(key));

@@ -5,21 +5,21 @@ import { choice, flag, whole } from "./fields.ts";
 export const REPLACE_AFTER_SECONDS = 600;
 
 /** `spec.placement`. It has no defaults, because they depend on the age of the object. */
-export const PLACEMENT_SCHEMA = choice("Members, and the nodes that they run on.", {
+export const PLACEMENT_SCHEMA = choice("How members are spread over nodes, and replaced.", {
   spreadOverZones: flag(
-    "Whether voters prefer different zones. Unless set, they do if status.placementDefaults " +
-      "is true. With false, the condition FaultTolerant ignores zones.",
+    "Whether voters prefer different zones. Defaults to status.placementDefaults. If false, " +
+      "the FaultTolerant condition ignores zones.",
   ),
   replaceLostMembers: flag(
-    "Whether a member on a lost node gets a new pod and a new volume. Unless set, it does if " +
+    "Whether a member on a lost node gets a new pod and a new volume. Defaults to true if " +
       "replaceAfterSeconds is set, or status.placementDefaults is true.",
   ),
   replaceAfterSeconds: whole(
-    `Seconds for which a node must be lost before that; ${REPLACE_AFTER_SECONDS} unless set.`,
+    `Seconds from losing a node to replacing its member; ${REPLACE_AFTER_SECONDS} by default.`,
     [10, 604_800],
   ),
   allowMajorityInOnePlace: flag(
-    "Whether a lost voter may be replaced on a node or in a zone that the quorum then depends " +
-      "on. Unless set, it waits for other room.",
+    "Whether a lost voter may be replaced even if a node or zone becomes a single point of " +
+      "failure. By default, the operator waits for capacity elsewhere.",
   ),
 });

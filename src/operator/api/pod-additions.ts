@@ -29,7 +29,7 @@ export const VOLUME_KINDS = [
   "secret",
 ] as const;
 
-/** Each Secret of `secrets` is a folder in this one. */
+/** Each Secret of `secrets` is a directory in this one. */
 export const SECRETS_FOLDER = "/etc/ensemble-secrets";
 
 const PATH_LENGTH_MAX = 1024;
@@ -47,7 +47,7 @@ const VARIABLE = choice("A variable, as in a container.", {
       expected: "a name of letters, digits, '_', '-' and '.'",
     }),
   ),
-  value: expecting("a text; put numbers in quotes", line("Its value.", VALUE_LENGTH_MAX)),
+  value: expecting("a string; put numbers in quotes", line("Its value.", VALUE_LENGTH_MAX)),
   valueFrom: handedOn("Where its value comes from, such as secretKeyRef."),
 });
 
@@ -62,24 +62,24 @@ const VOLUME = choice("A volume with exactly one source, as in a pod.", {
 const MOUNT = choice("A mount, as in a container.", {
   name: required(VOLUME_NAME),
   mountPath: required(
-    matching("Where the volume appears.", PATH_LENGTH_MAX, {
+    matching("The mount path in the container.", PATH_LENGTH_MAX, {
       pattern: "^(/[^/:]+)+/?$",
       expected: "a path that begins with '/'",
     }),
   ),
   subPath: text("The part of the volume to mount. Its files are never updated.", PATH_LENGTH_MAX),
-  readOnly: flag("Whether writing is refused."),
+  readOnly: flag("Whether to mount read-only."),
 });
 
 /** The fields that every kind of pod can get. */
 export const ADDITION_FIELDS = {
-  env: optionalList("Variables of the environment.", VARIABLE, 64),
+  env: optionalList("Environment variables.", VARIABLE, 64),
   secrets: optionalList(
-    `Secrets whose entries are the files ${SECRETS_FOLDER}/<name>/<entry>.`,
+    `Secrets to mount, as ${SECRETS_FOLDER}/<name>/<entry>.`,
     choice("A Secret.", { name: required(objectName("Its name, in the same namespace.")) }),
     64,
   ),
-  volumes: optionalList("Further volumes.", VOLUME, 64),
+  volumes: optionalList("Additional volumes.", VOLUME, 64),
   volumeMounts: optionalList("Where these volumes are mounted.", MOUNT, 64),
 };
 

@@ -42,12 +42,12 @@ export const IMAGE_SCHEMA = group("The image of the members.", {
       expected: "an image without tag and digest: the tag is spec.version",
     },
   ),
-  digest: matching("The required digest of the image. It needs spec.version.", 71, {
+  digest: matching("Pins the image to this digest. Requires spec.version.", 71, {
     pattern: "^sha256:[0-9a-f]{64}$",
     expected: "'sha256:' and 64 hexadecimal digits",
   }),
   pullPolicy: preset(
-    word("When a node pulls the image.", ["Always", "IfNotPresent", "Never"]),
+    word("The image pull policy.", ["Always", "IfNotPresent", "Never"]),
     "IfNotPresent",
   ),
   pullSecrets: list("Secrets for pulling the image.", PULL_SECRET, 16),
@@ -74,8 +74,8 @@ function metadataFields(whose: string) {
 
 /** `spec.commonMetadata` of an ensemble and of a store. */
 export const COMMON_METADATA_SCHEMA = choice(
-  "Labels and annotations for all objects that the operator makes, also claims and the objects " +
-    "of backups. A change restarts nothing. Pods get theirs from podTemplate.",
+  "Labels and annotations for all objects that the operator creates, including claims and " +
+    "backup objects. A change restarts nothing. Pods get theirs from podTemplate.",
   metadataFields("these objects"),
 );
 
@@ -99,24 +99,26 @@ const TOLERATION = choice("A toleration, as in a pod.", {
 const POD_METADATA = metadataFields("the pods");
 
 const ID_FIELDS = {
-  runAsUser: whole("The user of the process.", [1, USER_ID_MAX]),
-  runAsGroup: whole("The group of the process.", [1, USER_ID_MAX]),
+  runAsUser: whole("The UID of the process.", [1, USER_ID_MAX]),
+  runAsGroup: whole("The GID of the process.", [1, USER_ID_MAX]),
   fsGroup: whole("The group that owns the volumes.", [1, USER_ID_MAX]),
   userFromCluster: flag(
-    "Whether pods name none of these three, so that the cluster chooses them, as OpenShift does.",
+    "Whether to omit runAsUser, runAsGroup and fsGroup, for clusters that assign them (OpenShift).",
   ),
 };
 
-/** `spec.podTemplate` of a store. No field has a default, because the ensemble's is that. */
+/**
+ * `spec.podTemplate` of a store. Unset fields fall back to the ensemble's, so none has a default.
+ */
 export const STORE_POD_SCHEMA = choice(
   "Settings of the pods that use the store. Labels, annotations and pull Secrets are added to " +
-    "those of the Ensemble; placement and ids replace its own.",
+    "those of the Ensemble; scheduling fields and user and group ids override the Ensemble's.",
   {
     ...POD_METADATA,
     imagePullSecrets: optionalList("Secrets for pulling the image.", PULL_SECRET, 16),
-    nodeSelector: optionalTexts("Labels that nodes need to run the pods.", LABEL_LENGTH_MAX),
+    nodeSelector: optionalTexts("The node selector of the pods.", LABEL_LENGTH_MAX),
     tolerations: optionalList("Tolerations of the pods.", TOLERATION, 32),
-    nodeAffinity: handedOn("Affinity to nodes, as in a pod."),
+    nodeAffinity: handedOn("Node affinity, as in a pod."),
     priorityClassName: objectName("The priority class of the pods."),
     ...ID_FIELDS,
     ...ADDITION_FIELDS,
@@ -127,9 +129,9 @@ export const STORE_POD_SCHEMA = choice(
 export const POD_TEMPLATE_SCHEMA = group("Additional fields of the members' pods.", {
   labels: preset(POD_METADATA.labels, {}),
   annotations: preset(POD_METADATA.annotations, {}),
-  nodeSelector: textMap("Labels that nodes need to run a member.", LABEL_LENGTH_MAX),
+  nodeSelector: textMap("The node selector of the members.", LABEL_LENGTH_MAX),
   tolerations: list("Tolerations of the members.", TOLERATION, 32),
-  affinity: handedOn("Affinity, as in a pod. Unless set, members prefer different nodes."),
+  affinity: handedOn("Affinity, as in a pod. Defaults to preferred anti-affinity across nodes."),
   topologySpreadConstraints: list(
     "How members spread over zones or other domains. Without a labelSelector, a " +
       "constraint selects the members of this ensemble.",
@@ -140,11 +142,11 @@ export const POD_TEMPLATE_SCHEMA = group("Additional fields of the members' pods
   runtimeClassName: objectName("The runtime class of the pods."),
   schedulerName: objectName("The scheduler of the pods; the cluster's default unless set."),
   serviceAccountName: objectName(
-    "The service account of the pods; unless set, one without rights. No pod gets a " +
-      "token of it.",
+    "The pods' service account. Defaults to one without permissions. Its token is mounted only " +
+      "if an ensemble.jwt setting refers to its files.",
   ),
   terminationGracePeriodSeconds: preset(
-    whole("Seconds that a member has to stop. It hands over the leadership first.", [5, 3600]),
+    whole("Seconds for graceful shutdown. A leader transfers leadership first.", [5, 3600]),
     60,
   ),
   runAsUser: preset(ID_FIELDS.runAsUser, 1000),
@@ -157,7 +159,7 @@ export const POD_TEMPLATE_SCHEMA = group("Additional fields of the members' pods
 /** `spec.probes` */
 export const PROBES_SCHEMA = group("Probes of the members' pods.", {
   startup: probe(
-    "Runs until a member has loaded its data. After that many failures the member restarts.",
+    "Runs until a member has loaded its data. After failureThreshold failures, it restarts.",
     {
       periodSeconds: 2,
       failureThreshold: 300,
@@ -167,7 +169,7 @@ export const PROBES_SCHEMA = group("Probes of the members' pods.", {
     periodSeconds: 10,
     failureThreshold: 6,
   }),
-  readiness: probe("Checks that a member serves clients. Otherwise it gets no new ones.", {
+  readiness: probe("Checks that a member serves clients. If not, it gets no new connections.", {
     periodSeconds: 5,
     failureThreshold: 2,
   }),
@@ -185,9 +187,9 @@ function probe(
 ) {
   return group(description, {
     periodSeconds: preset(whole("Seconds between two probes.", [1, 300]), defaults.periodSeconds),
-    timeoutSeconds: preset(whole("Seconds to wait for an answer.", [1, 300]), 5),
+    timeoutSeconds: preset(whole("Probe timeout, in seconds.", [1, 300]), 5),
     failureThreshold: preset(
-      whole("Consecutive failures that count as a failure.", [1, 10_000]),
+      whole("Consecutive failures before the probe fails.", [1, 10_000]),
       defaults.failureThreshold,
     ),
   });

@@ -20,9 +20,8 @@ import {
 
 /** `spec.recovery` */
 export const RECOVERY_SCHEMA = choice(
-  "Consent to continue with the data of one member after the permanent loss of the " +
-    "quorum. It is valid once, for the ensemble and transaction that it names. The " +
-    "condition Recovered reports any problem.",
+  "Recovers from permanent quorum loss, using one member's data. Valid once, for the ensemble " +
+    "and transaction that it names. The Recovered condition reports any problem.",
   {
     survivor: required(
       whole("The id of the member that still has its data; see status.members.", [1, 99]),
@@ -43,7 +42,7 @@ export const RECOVERY_SCHEMA = choice(
 
 /** `status.recovery` */
 export const RECOVERY_STATUS = open(
-  "The last recovery from the loss of a quorum, restore of an archive, or copy of volumes.",
+  "The last recovery from quorum loss, restore from an archive, or start from copied volumes.",
   {
     survivor: required(int64("The id of the survivor.")),
     lostEnsembleUid: required(text("The identity that the ensemble had before.", 64)),
@@ -53,10 +52,10 @@ export const RECOVERY_STATUS = open(
       50,
     ),
     zxid: required(text("The survivor's last transaction. Everything after it may be lost.", 18)),
-    source: text("Where members got archived data, if the ensemble was restored.", 1024),
+    source: text("The URL of the restored data, if the ensemble was restored.", 1024),
     staged: open("Present if the voters switched to the archived data together.", {
       voters: required(optionalList("Their ids.", int64("A server id."), 99)),
-      epoch: required(int64("The highest epoch before.")),
+      epoch: required(int64("The highest epoch before the restore.")),
     }),
     copiedFrom: open("Present if the ensemble began with copies of another's volumes.", {
       ensemble: required(text("The namespace and name of that Ensemble.", 320)),
@@ -64,7 +63,7 @@ export const RECOVERY_STATUS = open(
     }),
     others: keyedList(
       "The last known state of the others, by ascending id.",
-      open("A member whose data was given up.", {
+      open("A member whose data was discarded.", {
         id: required(int64("Its server id.")),
         zxid: text("Its last known transaction; absent if unknown.", 18),
       }),
@@ -76,10 +75,10 @@ export const RECOVERY_STATUS = open(
 
 /** `status.staging` */
 export const STAGING_STATUS = open(
-  "The archived data that the voters get onto their volumes, until they switch to it.",
+  "The restored data that the voters stage on their volumes before they switch to it.",
   {
-    ensembleUid: required(text("The identity that the ensemble gets with it.", 64)),
-    source: required(text("Where they get it.", 1024)),
+    ensembleUid: required(text("The ensemble's identity after the switch.", 64)),
+    source: required(text("The URL to download it from.", 1024)),
     checksum: required(text("Its checksum.", 64)),
   },
 );

@@ -35,21 +35,21 @@ import {
   type Value,
 } from "./fields.ts";
 
-/** The most voting members: more than is sensible, yet a limit. Observers' ids begin above it. */
+/** A generous upper bound on the number of voters. Observer ids start above it. */
 const MEMBERS_MAX = 99;
 
 const CONFIG = mapOf(
-  "Settings for every member, with the keys of a ZooKeeper configuration file, such as " +
-    "tickTime. The operator sets ports, folders and the list of servers. Running members " +
-    "apply live keys (see the table of keys); other keys restart them one by one.",
+  "Settings for every member, with the keys of zoo.cfg, such as tickTime. The operator sets " +
+    "ports, directories and the server list. Live keys (see the configuration reference) apply " +
+    "without a restart; other keys cause a rolling restart.",
   v.pipe(
-    oneOf(["string", "number", "boolean"], "a text, a number, true or false"),
+    oneOf(["string", "number", "boolean"], "a string, a number, true or false"),
     v.transform(String),
   ),
   { maxEntries: 200, expected: "keys and values of a ZooKeeper configuration file" },
 );
 
-const RESTORE = choice("Start with the data of a backup.", MOMENT_FIELDS, MOMENT_RULES);
+const RESTORE = choice("Start from a backup.", MOMENT_FIELDS, MOMENT_RULES);
 
 const SERVER = matching("A name or address and a port, such as zk-0.example.com:2181.", 259, {
   pattern: String.raw`^(\[[0-9a-fA-F:.]+\]|[A-Za-z0-9._-]+):[0-9]{1,5}$`,
@@ -71,8 +71,8 @@ const IMPORT = choice(
     ),
     takeOver: preset(
       flag(
-        "Whether the members replace its servers as voters when all members have all data. " +
-          "While this is false, both serve, so that clients can move gradually.",
+        "Whether the members replace its servers as voters once all have caught up. While this " +
+          "is false, both serve, so that clients can move gradually.",
       ),
       true,
     ),
@@ -108,14 +108,14 @@ const BOOTSTRAP = preset(
 
 export const SPEC_FIELDS = {
   replicas: preset(
-    whole("Number of voting members. An odd number is best: 3 survive the loss of one, 5 of two.", [
+    whole("Number of voters. Use an odd number: 3 tolerate 1 failure, and 5 tolerate 2.", [
       1,
       MEMBERS_MAX,
     ]),
     3,
   ),
   observers: preset(
-    whole("Number of members that serve clients without a vote.", [0, MEMBERS_MAX]),
+    whole("Number of observers: members that serve clients but do not vote.", [0, MEMBERS_MAX]),
     0,
   ),
   version: matching("The version of the members, such as 1.2.3; the operator's unless set.", 64, {
@@ -145,7 +145,7 @@ export const SPEC_FIELDS = {
         {
           rule: "self == oldSelf",
           message:
-            "Expected clusterDomain to be as before, because every member's address contains it",
+            "Expected clusterDomain to be unchanged, because every member's address contains it",
         },
       ],
     ),
@@ -163,15 +163,15 @@ export const SPEC_FIELDS = {
   ),
   recovery: RECOVERY_SCHEMA,
   rebalanceClients: flag(
-    "Whether the operator evens out the clients after a roll. Each client that it moves loses " +
-      "its connection once more. Off unless set.",
+    "Whether the operator rebalances client connections after a rolling restart. Each moved " +
+      "client is disconnected once more. Off by default.",
   ),
-  paused: preset(flag("Whether the operator only reports, and changes no member."), false),
+  paused: preset(flag("Whether to pause reconciliation. The status is still updated."), false),
   hibernated: preset(flag("Whether to stop all members and keep their volumes."), false),
   deletionProtection: preset(
     flag(
-      "Whether the API server refuses to delete this object, its namespace and the claims " +
-        "of its volumes. Policies that come with the operator do this.",
+      "Whether the API server refuses to delete this object, its namespace and its volume " +
+        "claims. Enforced by admission policies that are installed with the operator.",
     ),
     false,
   ),

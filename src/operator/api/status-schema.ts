@@ -44,10 +44,10 @@ const MEMBER = open("The last known state of a member.", {
     "none",
   ]),
   zxid: line(
-    "The last applied transaction, in hexadecimal. If the member does not answer or has " +
-      "lost its volume, the last known one.",
+    "The last applied transaction, in hexadecimal. If the member is unreachable or has lost " +
+      "its volume, the last known one.",
   ),
-  lag: int64("Number of transactions that it is behind the leader."),
+  lag: int64("Replication lag, in transactions."),
   configVersion: line("The version of the members' configuration that it knows, in hexadecimal."),
   node: line("The node on which it runs, or ran last with its volume."),
   podUid: line("The uid of the pod that was placed on that node."),
@@ -99,10 +99,9 @@ export const STATUS_SCHEMA = open("The observed state. The operator writes it.",
   observedGeneration: int64("The metadata.generation that was observed."),
   operator: line("The lease (namespace/name) of the operator that manages this object."),
   phase: word(
-    "Forming until a quorum serves for the first time, or Importing until the servers of " +
-      "another ensemble have left. Then Running, and Recovering between the loss of a " +
-      "quorum and the service of the survivor. Only while Forming can a member with an " +
-      "empty volume become a voter by itself.",
+    "Forming until the first quorum, or Importing until the imported servers have left. Then " +
+      "Running, or Recovering from the start of a recovery until the survivor serves. Only while " +
+      "Forming can a member with an empty volume become a voter by itself.",
     ["Forming", "Importing", "Running", "Recovering"],
   ),
   ensembleUid: line("The identity of the ensemble, which each of its volumes stores."),
@@ -126,16 +125,16 @@ export const STATUS_SCHEMA = open("The observed state. The operator writes it.",
   staging: STAGING_STATUS,
   tls: TLS_STATUS,
   placementDefaults: flag(
-    "True if the object began under an operator that knows spec.placement. Members then " +
-      "spread over zones and are replaced on lost nodes, unless the spec says otherwise.",
+    "True if the object was created under an operator that supports spec.placement. Members " +
+      "then spread over zones and are replaced on lost nodes, unless the spec says otherwise.",
   ),
   quorumSaslStep: int32(
-    "The step of SASL between the members that they are told to use: they accept logins (1), " +
-      "also log in (2), or also demand logins (3). Absent without SASL.",
+    "The current step of the quorum SASL rollout: members accept authentication (1), also " +
+      "authenticate (2), or also require it (3). Absent without SASL.",
   ),
   replicas: int32("Voting members that exist."),
-  readyReplicas: int32("Voting members that serve."),
-  memberSummary: line("Members that serve, and members in the spec, such as 3/3."),
+  readyReplicas: int32("Voting members that are ready."),
+  memberSummary: line("Ready and desired members, such as 3/3."),
   selector: line("Label selector of the voting members.", 1024),
   leader: line("The pod of the leader."),
   version: line("The version of Ensemble that all members run; empty while they differ."),
@@ -154,7 +153,7 @@ export const STATUS_SCHEMA = open("The observed state. The operator writes it.",
   ),
 });
 
-/** The status as the operator writes it: with more certainty than its schema demands. */
+/** The status as the operator writes it, with stricter types than its schema. */
 export interface EnsembleStatus extends Omit<
   Value<typeof STATUS_SCHEMA>,
   "conditions" | "importedServers" | "operator"

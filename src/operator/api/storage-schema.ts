@@ -38,7 +38,7 @@ const VOLUME_RULES: readonly Rule[] = [
     rule:
       "has(self.storageClassName) == has(oldSelf.storageClassName) && " +
       "(!has(self.storageClassName) || self.storageClassName == oldSelf.storageClassName)",
-    message: "Expected storageClassName to be as before, because a volume cannot change its class",
+    message: "Expected storageClassName to be unchanged, because a volume cannot change its class",
   },
 ];
 
@@ -49,7 +49,7 @@ const STORAGE_CLASS_NAME = objectName(
 const KEEP_OR_DELETE = ["Retain", "Delete"] as const;
 
 const LOG_VOLUME = choice(
-  "A separate volume for each member's transaction log, for which writes wait. It " +
+  "A dedicated volume for each member's transaction log, which determines write latency. It " +
     "cannot be added or removed later.",
   {
     size: required(size("Size of each log volume, such as 2Gi. It can grow but not shrink.")),
@@ -91,22 +91,22 @@ export const STORAGE_SCHEMA = group(
     ...VOLUME_RULES,
     {
       rule: "has(self.logVolume) == has(oldSelf.logVolume)",
-      message: "Expected logVolume to be set if and only if it was, because the log cannot move",
+      message: "Expected logVolume not to be added or removed, because the log cannot move",
     },
   ],
 );
 
-const RESOURCES_BY_NAME = "by name, such as cpu or memory, in Kubernetes' quantities.";
+const RESOURCES_BY_NAME = "such as cpu or memory, as Kubernetes quantities.";
 
 /** `spec.resources` */
 export const RESOURCES_SCHEMA = group("Resources of each member's container.", {
-  requests: quantities(`What is set aside for it, ${RESOURCES_BY_NAME}`),
-  limits: quantities(`What it cannot exceed, ${RESOURCES_BY_NAME}`),
+  requests: quantities(`Resource requests, ${RESOURCES_BY_NAME}`),
+  limits: quantities(`Resource limits, ${RESOURCES_BY_NAME}`),
 });
 
 /**
  * Builds the rule that a size cannot shrink, unless no volume has grown to it yet: then a mistake
- * can be taken back.
+ * can be reverted.
  */
 function sizeRule(path: string, volume: "data" | "log"): Rule {
   const size = (object: string): string => `quantity(${object}.${path}.size)`;
@@ -119,8 +119,8 @@ function sizeRule(path: string, volume: "data" | "log"): Rule {
       "has(self.status) && has(self.status.volumeSizes) && " +
       `has(${held}) && ${size("self")}.compareTo(quantity(${held})) >= 0`,
     message:
-      `Expected ${path}.size to be as before or larger, or what the volumes have ` +
-      `(status.volumeSizes.${volume}), as they do not shrink`,
+      `Expected ${path}.size to be at least its previous value or the actual size ` +
+      `(status.volumeSizes.${volume}), because volumes cannot shrink`,
   };
 }
 
@@ -143,6 +143,6 @@ function quantities(description: string) {
   );
   return mapOf(description, quantity, {
     maxEntries: 16,
-    expected: "quantities by the name of the resource",
+    expected: "a map of resource names to quantities",
   });
 }

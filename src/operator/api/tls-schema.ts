@@ -22,7 +22,7 @@ const WEEK_SECONDS = 604_800;
  */
 export const TLS_DEFAULTS = { caGeneration: 1, overlapSeconds: WEEK_SECONDS } as const;
 
-/** The stages from no TLS between members to nothing else, in order. */
+/** The stages from plaintext to TLS-only between members, in order. */
 export const TLS_STAGES = ["Off", "Accepting", "Dialling", "Required"] as const;
 export type TlsStage = (typeof TLS_STAGES)[number];
 
@@ -33,11 +33,11 @@ const SECRET =
   "ensemble's namespace.";
 
 const CLIENT = choice(
-  "Rules for clients. Unless set, they may connect with or without TLS, and need no certificate.",
+  "Client TLS. If unset, clients may connect with or without TLS, and need no certificate.",
   {
-    secretName: objectName(`${SECRET} Unless set, the ensemble's own authority is used.`),
+    secretName: objectName(`${SECRET} If unset, the ensemble's own CA is used.`),
     clientAuthentication: preset(
-      word("Client certificates: None, Want (verified if sent) or Need.", CLIENT_AUTHENTICATION),
+      word("mTLS for clients: None, Want (verified if sent) or Need.", CLIENT_AUTHENTICATION),
       "Need",
     ),
     plaintext: preset(flag("Whether clients may also connect without encryption."), false),
@@ -45,7 +45,7 @@ const CLIENT = choice(
 );
 
 const QUORUM = choice(
-  "The certificate between members; from the ensemble's own authority unless set.",
+  "The certificate between members. By default, the ensemble's own CA issues it.",
   {
     secretName: required(objectName(SECRET)),
   },
@@ -57,7 +57,7 @@ const DNS_NAME = matching("A host name, which may begin with a wildcard.", NAME_
 });
 
 /** `spec.tls` */
-export const TLS_SCHEMA = group("Encryption of connections.", {
+export const TLS_SCHEMA = group("TLS for client and quorum connections.", {
   enabled: flag(
     "Whether members use TLS; client and quorum imply true. Unless set, a new ensemble gets " +
       "TLS, and an existing one keeps what it has.",
@@ -65,23 +65,23 @@ export const TLS_SCHEMA = group("Encryption of connections.", {
   client: CLIENT,
   quorum: QUORUM,
   dnsNames: optionalList(
-    "More names for the own authority's certificate for clients.",
+    "Extra DNS names (SANs) for the client-facing certificate from the ensemble's own CA.",
     DNS_NAME,
     64,
   ),
   caGeneration: whole(
-    "Change this number to replace the ensemble's own authority; 1 unless set.",
+    "Change this number to rotate the ensemble's own CA. Defaults to 1.",
     [1, 1_000_000],
   ),
   overlapSeconds: whole(
-    "The time that clients get to trust a new authority, and again to leave the old one; a week " +
-      "unless set.",
+    "During CA rotation, the time that clients get to trust the new CA, and again to stop " +
+      "using the old one. Defaults to a week.",
     [0, 2 * WEEK_SECONDS],
   ),
 });
 
 /** `status.tls` */
-export const TLS_STATUS = open("The TLS that members are told to use; none if absent.", {
+export const TLS_STATUS = open("The members' current TLS settings; absent without TLS.", {
   enabled: required(flag("Whether the stage moves towards Required.")),
   stage: required(
     word(

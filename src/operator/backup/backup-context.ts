@@ -21,9 +21,9 @@ export interface BackupTools extends WriterTools {
   readonly timers: Timers;
   /** The operator's own image. */
   readonly image: string;
-  /** Returns a page of a pod as JSON; rejects when the pod does not answer in time. */
+  /** Fetches JSON from a pod; rejects on a timeout. */
   readonly ask: (pod: KubeObject | undefined, path: string) => Promise<unknown>;
-  /** Makes the operator look at an ensemble. */
+  /** Queues an ensemble for reconciliation. */
   readonly wake: (ensemble: string) => void;
 }
 
@@ -32,7 +32,7 @@ export class Refusal extends Error {
   override readonly name = "Refusal";
 }
 
-/** Gives a child its wanted form, or deletes it. @throws what `putChild()` throws. */
+/** Applies a child, or deletes it. @throws what `putChild()` throws. */
 export async function keepChild(
   tools: BackupTools,
   wanted: object,
@@ -50,7 +50,7 @@ export function findEnsemble(
   { namespace, spec }: { readonly namespace: string; readonly spec: { readonly ensemble: string } },
 ): { readonly object: KubeObject; readonly ensemble: Ensemble } {
   const object = cache.get(ENSEMBLE, { namespace, name: spec.ensemble });
-  if (object === undefined) throw new Refusal(`There is no Ensemble ${spec.ensemble}`);
+  if (object === undefined) throw new Refusal(`Ensemble ${spec.ensemble} not found`);
   return { object, ensemble: readFields(object, spec.ensemble) };
 }
 
@@ -61,7 +61,7 @@ export function findStore(
   namespace: string,
 ): BackupContext["store"] {
   const object = cache.get(STORE, { namespace, name });
-  if (object === undefined) throw new Refusal(`There is no EnsembleBackupStore ${name}`);
+  if (object === undefined) throw new Refusal(`EnsembleBackupStore ${name} not found`);
   const { spec } = readOwner<StoreSpec>(object);
   const problems = findAdditionProblems(spec.podTemplate ?? {}, RESERVED_IN_BACKUPS);
   const fields = [
@@ -73,8 +73,8 @@ export function findStore(
 }
 
 /**
- * True if a pod without an Ensemble has a store's volume. The next pod must wait, because a kubelet
- * gives a volume only to the group of the first pod that mounts it.
+ * True if a listing pod without an Ensemble's fsGroup has mounted the store's volume. The next pod
+ * must wait, because a kubelet applies only the fsGroup of the first pod that mounts a volume.
  */
 export function isBeingListed({ cache }: BackupTools, store: string, namespace: string): boolean {
   const name = listingName(store);
@@ -82,14 +82,14 @@ export function isBeingListed({ cache }: BackupTools, store: string, namespace: 
   return job !== undefined && annotationsOf(job)[WITHOUT_GROUP] !== undefined;
 }
 
-/** The archive and the transaction that a moment names, as far as it does. */
+/** The archive and the zxid of a recovery target, where the spec determines them. */
 export interface FoundMoment {
   readonly store: BackupContext["store"];
   readonly archive: string | null;
   readonly zxid: string | null;
 }
 
-/** Finds the archive of a moment. @throws Refusal */
+/** Resolves the store and archive of a recovery target. @throws Refusal */
 export function findMoment(
   tools: BackupTools,
   { backup, store, archive }: MomentSpec,
@@ -100,7 +100,7 @@ export function findMoment(
     return { store: found, archive: archive ?? null, zxid: null };
   }
   const object = tools.cache.get(BACKUP, { namespace, name: backup });
-  if (object === undefined) throw new Refusal(`There is no EnsembleBackup ${backup}`);
+  if (object === undefined) throw new Refusal(`EnsembleBackup ${backup} not found`);
   const status = readStatus(object);
   const { archive: name, zxid } = status;
   if (status.phase !== "Complete" || name === undefined || zxid === undefined) {

@@ -1,6 +1,6 @@
 /**
- * The controller of the kinds for backups. It is separate from the controller of ensembles: if it
- * cannot work, because its kinds or rights are missing, ensembles are managed as before.
+ * The controller of the backup resources. It is separate from the ensemble controller, so that
+ * ensembles are still managed if its CRDs or permissions are missing.
  */
 import { ControllerBase, KubeError, keyOf, nameOf } from "../../kube/index.ts";
 import type { ControllerDependencies, EventRecorder, KubeObject } from "../../kube/index.ts";
@@ -93,14 +93,14 @@ export class BackupController extends ControllerBase {
     if (owner !== null) this.queue.add(formatKey(...owner));
   }
 
-  /** A deleted object no longer tells which store it has used. */
+  /** Requeues all stores of a namespace, because a deleted object's store is unknown. */
   #wakeStores({ namespace }: ObjectName): void {
     for (const { metadata } of this.cache.all(STORE)) {
       if (metadata.namespace === namespace) this.queue.add(formatKey(STORE, metadata));
     }
   }
 
-  /** Looks again at all objects that name a changed one. */
+  /** Requeues all objects that reference a changed one. */
   #wakeDependents({ kind }: ResourceType, { namespace, name }: ObjectName): void {
     for (const type of RECONCILERS.keys()) {
       for (const { metadata, ...rest } of this.cache.all(type)) {
@@ -143,7 +143,7 @@ export class BackupController extends ControllerBase {
       return await reconcile(object, this.#tools);
     } catch (error) {
       if (error instanceof KubeError && error.isRefusal) {
-        const message = `Kubernetes refuses an object: ${error.said}`;
+        const message = `Kubernetes rejected an object: ${error.said}`;
         return { report: { phase: "Refused", message }, requeueAfterMs: REFUSED_MS };
       }
       if (!(error instanceof Refusal || error instanceof OperatorError)) throw error;

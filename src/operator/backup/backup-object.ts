@@ -1,4 +1,4 @@
-/** Objects of the kinds for backups: what users want, and what the operator reports. */
+/** Reads the spec and writes the status of the backup resources. */
 import type { EventNote, KubeClient, KubeObject, ResourceType } from "../../kube/index.ts";
 import type { MomentStatus, PhaseStatus } from "../api/backup-status.ts";
 import type { ConditionStatus } from "../api/conditions.ts";
@@ -24,11 +24,11 @@ const CONDITION_OF: Readonly<Record<string, readonly [type: string, ...phases: s
   EnsembleRestore: ["Complete", "Complete"],
 };
 
-/** For GitOps tools: the phases that are as wanted, and those that only a person can end. */
+/** For GitOps tools: the phases that count as ready, and those that need manual intervention. */
 const READY = ["Listed", "Archiving", "Suspended", "Complete"];
 const STALLED = ["Refused", "Failed", "NotListed"];
 
-/** Returns an object with its specification. */
+/** Returns an object with its spec. */
 export function readOwner<Spec>({ kind, metadata, ...rest }: KubeObject): BackupOwner<Spec> {
   const { name, namespace = "", uid } = metadata;
   return { kind, name, namespace, uid, spec: rest["spec"] as Spec };
@@ -39,14 +39,14 @@ export function readStatus(object: KubeObject): PhaseStatus & MomentStatus {
   return object["status"] ?? {};
 }
 
-/** Returns what an ended object has said, to bring its generation and conditions up to date. */
+/** Returns a finished object's last report, to refresh its generation and conditions. */
 export function repeatedReport(object: KubeObject): Report | null {
   const { phase = "", conditions: [first] = [] } = readStatus(object);
   const hasEnded = phase === "Complete" || phase === "Failed";
   return hasEnded ? { phase, message: first?.message ?? "" } : null;
 }
 
-/** Returns the Event for a report about trouble; null if the status has said that already. */
+/** Returns the warning Event for a report; null if the status already has that message. */
 export function warningOf(object: KubeObject, next: Report): EventNote | null {
   const { phase, message, isWarning = STALLED.includes(phase) } = next;
   if (!isWarning || readStatus(object).conditions?.[0]?.message === message) return null;
@@ -54,7 +54,7 @@ export function warningOf(object: KubeObject, next: Report): EventNote | null {
   return { type: "Warning", reason, action: "Reconcile", note: message };
 }
 
-/** Writes a report into the status, if it is news. @throws KubeError CONFLICT if stale. */
+/** Writes a report into the status, if it has changed. @throws KubeError CONFLICT if stale. */
 export async function report(
   client: KubeClient,
   type: ResourceType,

@@ -31,14 +31,14 @@ export function findPod(
   return pods.sort((a, b) => (createdAt(a) < createdAt(b) ? 1 : -1))[0];
 }
 
-/** Returns what the container of an ended pod has written for us; null if it failed or runs. */
+/** Returns the termination message of a successful pod; null if it failed or is running. */
 export function resultOf(pod: KubeObject | undefined): string | null {
   const ended = containerOf(statusOf(pod), BACKUP_CONTAINER)?.state?.terminated;
   return ended?.exitCode === 0 ? (ended.message ?? null) : null;
 }
 
 /**
- * Returns the name of a pod's node if that is lost; otherwise null. This needs no right to read
+ * Returns the name of a pod's node if that is lost; otherwise null. This needs no access to
  * Nodes: Kubernetes makes the pods of such a node unready whatever their containers last reported,
  * and evicts them later.
  */
@@ -51,7 +51,7 @@ export function lostNodeOf(pod: KubeObject | undefined): string | null {
   return pod !== undefined && (isOverruled || isEvicted) ? nodeNameOf(pod) : null;
 }
 
-/** Returns what the container has written for us when it last failed; null if it has not. */
+/** Returns the termination message of the container's last failure; null if there is none. */
 export function failureOf(pod: KubeObject | undefined): string | null {
   const ended = lastEndOf(pod);
   return ended === undefined || ended.exitCode === 0 ? null : (ended.message ?? null);
@@ -63,7 +63,7 @@ export function troubleOf(pod: KubeObject | undefined): string | null {
   if (lost !== null) return `Node ${lost} is lost. Another node takes over if it can use the store`;
   const ended = lastEndOf(pod);
   if (ended !== undefined && ended.exitCode !== 0) {
-    return errorOf(ended.message) ?? `The pod ended with exit code ${ended.exitCode}`;
+    return errorOf(ended.message) ?? `The pod exited with code ${ended.exitCode}`;
   }
   const waiting = containerOf(statusOf(pod), BACKUP_CONTAINER)?.state?.waiting;
   if (waiting?.message !== undefined) return waiting.message;
@@ -75,13 +75,13 @@ export function keepsFailing(pod: KubeObject | undefined): boolean {
   return restartCount >= 2 && (lastEndOf(pod)?.exitCode ?? 0) !== 0;
 }
 
-/** Whether no node takes a pod. */
+/** Whether the scheduler has found no node for a pod. */
 export function isUnschedulable(pod: KubeObject | undefined): boolean {
   return unscheduledOf(pod) !== undefined;
 }
 
 /**
- * Returns a page of a pod as JSON.
+ * Fetches JSON from a pod.
  *
  * @throws Error when the pod does not answer in time.
  */

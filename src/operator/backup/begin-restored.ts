@@ -10,7 +10,7 @@ import { RESTORE } from "./resources.ts";
 
 const ENDING = "-bootstrap";
 
-/** Returns the ensemble that begins with the data of a restore; null for any other restore. */
+/** Returns the ensemble that a restore bootstraps; null for any other restore. */
 export function beginnerOf(restore: string): string | null {
   return restore.endsWith(ENDING) ? restore.slice(0, -ENDING.length) : null;
 }

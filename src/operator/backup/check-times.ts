@@ -1,10 +1,10 @@
-/** Refuses times and schedules at once that a pod would only crash with, or never reach. */
+/** Rejects times and schedules up front that would crash a pod or never be reached. */
 import { BackupError, Schedule } from "../../backup/index.ts";
 import { parseTime } from "../../base/index.ts";
 import type { RestoreSpec, ScheduleSpec } from "../api/backup-schemas.ts";
 import { Refusal } from "./backup-context.ts";
 
-/** Clocks may differ by so much, in ms. */
+/** Tolerated clock skew. */
 const SKEW_MS = 60_000;
 
 /** @throws Refusal */
@@ -17,8 +17,8 @@ export function checkSchedule({ schedule, timeZone }: ScheduleSpec): void {
 }
 
 /**
- * A time counts as future by the creation of the object. Otherwise a restore that was refused would
- * begin by itself when its time has come.
+ * Rejects a time after the object's creation. Comparing with the current time would let a rejected
+ * restore start by itself later.
  *
  * @throws Refusal
  */
@@ -31,6 +31,6 @@ export function checkMoment({ time }: RestoreSpec, createdMs: number): void {
   const created = new Date(createdMs).toISOString();
   throw new Refusal(
     `spec.time is '${time}', which is after the creation of this restore at ${created}: ` +
-      "check its zone, leave it out for the newest moment, or create another restore",
+      "check the time zone, omit it to restore the latest state, or create another restore",
   );
 }

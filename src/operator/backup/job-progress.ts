@@ -1,4 +1,4 @@
-/** How far a Job has come that has left no result yet. */
+/** The progress of a Job that has no result yet. */
 import type { KubeObject } from "../../kube/index.ts";
 import { findMountFailure } from "../objects/pod-failures.ts";
 import type { BackupTools } from "./backup-context.ts";
@@ -17,7 +17,7 @@ export interface JobProgress {
   readonly hasFailed: boolean;
   /** True if it has succeeded, but its pod was deleted together with the result. */
   readonly isResultLost: boolean;
-  /** Why it has failed, or does not get on; null if no reason is known. */
+  /** Why it has failed or is stuck; null if unknown. */
   readonly trouble: string | null;
 }
 

@@ -1,7 +1,7 @@
 /**
- * Lets archivers, backups and restores go on when their node is lost. Kubernetes evicts their pods,
- * but keeps them until the node confirms their end. Meanwhile they hold the store's volume, and new
- * pods must join them. Removing them is safe: several writers may share an archive.
+ * Reschedules archivers, backups and restores when their node is lost. Their evicted pods stay
+ * Terminating until the node confirms. Meanwhile they hold the store's volume, and pod affinity
+ * ties new pods to them. Force-deleting them is safe: several writers may share an archive.
  */
 import { JOB, KubeError, POD, type KubeObject } from "../../kube/index.ts";
 import { STORE_LABEL } from "../desired/backup-pods.ts";
@@ -35,8 +35,8 @@ export async function abandonLostPods(tools: BackupTools, namespace: string): Pr
 }
 
 /**
- * Replaces the pods that could not join a removed one. The scheduler would look at them again only
- * after five minutes.
+ * Replaces the pods that were unschedulable because of their affinity to a removed one. The
+ * scheduler would retry them only after five minutes.
  */
 async function restartWaiting({ cache, client }: BackupTools, removed: KubeObject): Promise<void> {
   const placeOf = ({ metadata }: KubeObject): string =>

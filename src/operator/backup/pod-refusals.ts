@@ -1,4 +1,4 @@
-/** Finds out why Kubernetes creates no pod for a backup, in its own words. */
+/** Finds the Kubernetes error that prevents the creation of a backup pod. */
 import type { KubeClient, KubeObject } from "../../kube/index.ts";
 import { readEvents } from "../objects/pod-failures.ts";
 
@@ -30,9 +30,9 @@ export async function refusalOfJob(client: KubeClient, job: KubeObject): Promise
   return quote(events.at(-1)?.message, job.metadata.name);
 }
 
-/** Each try has another pod, whose name would change the status each time. */
+/** Masks the pod name, which differs for each attempt and would keep changing the status. */
 function quote(words: string | undefined, owner: string): string | null {
   if (words === undefined) return null;
   const pods = new RegExp(`${owner}(?:-[a-z0-9]+)+`, "gu");
-  return `Kubernetes refuses the pod: ${words.replaceAll(pods, `${owner}-…`)}`;
+  return `Kubernetes rejected the pod: ${words.replaceAll(pods, `${owner}-…`)}`;
 }

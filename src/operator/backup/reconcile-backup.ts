@@ -12,7 +12,7 @@ import { readOwner, readStatus, type Report } from "./backup-object.ts";
 import { findJobPod, lostNodeOf, resultOf } from "./backup-pods.ts";
 import { lookAtJob } from "./job-progress.ts";
 
-/** Pause between two looks at a Job without a container. No watch reports the reason. */
+/** Poll interval for a Job without a container. No watch reports the reason. */
 const LOOK_MS = 5000;
 
 /** @throws Refusal, OperatorError, KubeError. */
@@ -39,7 +39,7 @@ export async function reconcileBackup(
     // The backup has not failed by itself, so another Job retries it.
     await deleteChild(live, tools);
     return {
-      report: { phase: "Running", message: "The backup restarts, because its pod was lost" },
+      report: { phase: "Running", message: "Retrying the backup, because its pod was lost" },
     };
   }
   if (hasFailed) return { report: { phase: "Failed", message: trouble ?? "The Job failed" } };
@@ -52,6 +52,6 @@ function describeResult(text: string): Report {
   const { ensemble, zxid, time, nodeCount } = JSON.parse(text) as MomentStatus & {
     readonly ensemble: string;
   };
-  const message = `The archive has the state at ${zxid ?? ""}`;
+  const message = `Backed up to zxid ${zxid ?? ""}`;
   return { phase: "Complete", message, facts: { archive: ensemble, zxid, time, nodeCount } };
 }

@@ -1,7 +1,7 @@
 /**
  * Carries out an `EnsembleRestore`. A pod reads the archive while the ensemble still serves. Only
  * then, and with the user's consent, the phase becomes Restoring. That tells the controller of
- * ensembles to let the members take the data (`plan/restore.ts`). So a damaged archive stops
+ * ensembles to let the members take the data (`plan/restore.ts`). So a corrupt archive stops
  * nothing.
  */
 import type { Offer } from "../../backup/index.ts";
@@ -32,7 +32,7 @@ import { findRefusal, isOutdated, isRefused } from "./refused-restores.ts";
 import { RESTORE } from "./resources.ts";
 import { hasConsent } from "./wanted-restore.ts";
 
-/** Pause between two looks while members are restored. */
+/** Poll interval during a restore. */
 const LOOK_MS = 2000;
 
 const ENDED = ["Complete", "Failed"];
@@ -42,7 +42,7 @@ const EPOCH_STEP = 100;
 
 type Result = WorkResult & { readonly report: Report | null };
 
-/** Keeps a restore from going while stopped members wait for the data of its pod. */
+/** Keeps a finalizer on a restore while stopped members wait for data from its pod. */
 export async function holdWhileNeeded(object: KubeObject, tools: BackupTools): Promise<void> {
   const owner = readOwner<RestoreSpec>(object);
   const { namespace, spec } = owner;
@@ -69,17 +69,17 @@ export async function reconcileRestore(object: KubeObject, tools: BackupTools): 
   const isBeginning = isOwnedBy(object, ensembleObject.metadata.uid);
   if (status?.recovery?.source === address) {
     if (status.phase === "Recovering") {
-      const message = progressOf(ensemble) ?? "The members take the data of the archive";
+      const message = progressOf(ensemble) ?? "The members are loading the restored data";
       return { report: { phase: "Restoring", message }, requeueAfterMs: LOOK_MS };
     }
     await withdraw(owner, tools);
-    const message = `${spell(ensemble)} has the data of the archive`;
+    const message = `${spell(ensemble)} was restored from the archive`;
     return { report: { phase: "Complete", message } };
   }
   const recorded = readRecord(ensemble);
   if (isBeginning && !awaitsFirstData(recorded)) {
     await withdraw(owner, tools);
-    const message = `${spell(ensemble)} continues with its own volumes`;
+    const message = `${spell(ensemble)} was not restored: it resumed from its existing volumes`;
     return { report: { phase: "Failed", message } };
   }
   const { ensembleUid: consent } = owner.spec;
@@ -136,20 +136,20 @@ async function prepare(
       "The archive is being read";
     // Data that was ready is ready again soon, after its pod was replaced.
     const isFirst = readStatus(object).zxid === undefined;
-    // After a refusal, the next try has the whole time again.
+    // After a rejection, the deadline restarts with the next attempt.
     const began = readStatus(object).refusedFor === undefined ? object : deployment;
     const unreadySince = conditionOf(statusOf(pod), "Ready")?.lastTransitionTime;
     const since = unreadySince ?? (pod ?? began)?.metadata["creationTimestamp"];
     const ageMs = timers.wallMs() - Date.parse(String(since));
     if (ageMs > spec.deadlineSeconds * 1000 && (isFirst || pod !== undefined)) {
       await withdraw(owner, tools);
-      return { report: { phase: "Failed", message: `Not ready in time: ${message}` } };
+      return { report: { phase: "Failed", message: `Deadline exceeded: ${message}` } };
     }
     return { report: { phase: "Preparing", message }, requeueAfterMs: LOOK_MS };
   }
   const read = (await ask(pod, `/${uid}/`).catch(() => null)) as Offer | null;
   if (read === null) {
-    const message = "The pod with the data does not answer the operator";
+    const message = "The operator cannot reach the restore pod";
     return { report: { phase: "Preparing", message }, requeueAfterMs: LOOK_MS };
   }
   const moment = {

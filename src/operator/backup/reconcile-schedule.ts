@@ -21,7 +21,7 @@ import { checkSchedule } from "./check-times.ts";
 import { refusalOfDeployment } from "./pod-refusals.ts";
 import { STORE } from "./resources.ts";
 
-/** Pause between two looks at the archiver. */
+/** Poll interval for the archiver. */
 const LOOK_MS = 15_000;
 
 /** The part of the archiver's own report that the status has, too. */
@@ -115,7 +115,7 @@ async function look(
     return { phase: "Archiving", message, facts, isWarning };
   }
   if (isForming) return { phase: "Starting", message: "The Ensemble has not formed yet", facts };
-  // Only here, because the end moves all the time while the archiver works.
+  // Report `to` only here: it changes constantly while the archiver works.
   const end = seen.to === null ? "" : `The archive ends at ${seen.to}. `;
   const message = `${end}${seen.lastError ?? "The archiver is connecting"}`;
   return {

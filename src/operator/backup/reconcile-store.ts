@@ -20,7 +20,7 @@ import { lookAtJob } from "./job-progress.ts";
 import { BACKUP, RESTORE, SCHEDULE } from "./resources.ts";
 import { parseListing, type StoreListing } from "./store-listing.ts";
 
-/** Pauses between two listings, in ms: if nothing has changed, after a failure, and at least. */
+/** Intervals between listings: without changes, after a failure, and the minimum. */
 const PAUSE_MS = 10 * 60_000;
 const RETRY_MS = 2 * 60_000;
 const PAUSE_MS_MIN = 10_000;
@@ -28,10 +28,10 @@ const PAUSE_MS_MIN = 10_000;
 /** How long the first listing waits for an Ensemble that uses the store. */
 const USERS_MS = 3000;
 
-/** Pause between two looks at a Job without a pod. No watch reports a refusal. */
+/** Poll interval for a Job without a pod. No watch reports a rejection. */
 const LOOK_MS = 5000;
 
-/** The phases after which a store may have other archives, or somebody wants to know them. */
+/** Phases of a store's users that trigger a new listing. */
 const NEWS = new Set(["Archiving", "Suspended", "Complete", "Refused"]);
 
 type Result = WorkResult & { readonly report: Report | null };
@@ -68,7 +68,7 @@ export async function reconcileStore(object: KubeObject, tools: BackupTools): Pr
   return { report };
 }
 
-/** Names no user and no group, so that a listing gives no volume to a wrong one. */
+/** A placeholder without user and group ids, so that a listing sets no wrong volume ownership. */
 function nameless(namespace: string): Ensemble {
   const names = { apiVersion: API_VERSION, kind: ENSEMBLE_KIND } as const;
   const { podTemplate, ...rest } = defaultSpec();
@@ -99,7 +99,7 @@ async function follow(
   const { hasFailed, trouble } = await lookAtJob(tools, job, pod);
   // A Job that has succeeded may have lost its pod.
   if (hasFailed || tools.timers.wallMs() > Date.parse(triedTime) + PAUSE_MS) {
-    const message = trouble ?? "The pod has left no list of the archives";
+    const message = trouble ?? "The listing pod returned no result";
     return { report: { phase: "NotListed", message, facts: { triedTime, triedFor } } };
   }
   // The store may have been corrected, or may have got an Ensemble with other settings for pods.
@@ -124,7 +124,7 @@ function newsOf(user: KubeObject): string[] {
 
 function describe({ archives, omitted, warning }: StoreListing): string {
   const count = archives.length + omitted;
-  const rest = `${omitted} are left out here: 'ensemble backup list' prints all`;
+  const rest = `${omitted} are not shown: run 'ensemble backup list' to see all`;
   return [
     `The store has ${count === 1 ? "1 archive" : `${count} archives`}`,
     ...(omitted === 0 ? [] : [rest]),

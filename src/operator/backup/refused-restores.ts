@@ -1,6 +1,6 @@
 /**
- * Restores that no further try can mend. Such a one is `Refused` in the terms of its spec, and has
- * no pod. It is tried again only after somebody has changed it or its store.
+ * Restores that have failed permanently. They are `Refused` with a message that names spec fields,
+ * and have no pod. They are retried only after the restore or its store has changed.
  */
 import { folderOf } from "../../backup/index.ts";
 import { podSpecOf, templateOf, type KubeObject, type Manifest } from "../../kube/index.ts";
@@ -22,7 +22,7 @@ export interface Attempt {
   readonly archive: string | null;
 }
 
-/** The words of the command line, and what takes their place. */
+/** Translates command-line flags in a message to spec fields. */
 const TERMS: readonly (readonly [RegExp, string])[] = [
   [/\n[^\n]*--force[^\n]*/gu, ""],
   [/as --identity/gu, "in the Secret that spec.identitySecretName names"],
@@ -30,7 +30,7 @@ const TERMS: readonly (readonly [RegExp, string])[] = [
   [/--(zxid|before|time)\b/gu, "spec.$1"],
 ];
 
-/** A message lists so many archives. */
+/** Maximum number of archives in a message. */
 const LISTED_MAX = 10;
 
 /** Whether this very attempt was refused before. */
@@ -64,15 +64,15 @@ export function findRefusal(attempt: Attempt, pod: KubeObject | undefined): Repo
       ? explainChoice(attempt, listing)
       : explainMoment(spec, refusal, listing)),
     ...(listing.warning === undefined ? [] : [listing.warning]),
-    ...(spec.backup === undefined ? [] : ["For another moment, replace spec.backup by spec.store"]),
-    `A change starts another try: kubectl edit ensemblerestore/${name} -n ${namespace}`,
+    ...(spec.backup === undefined ? [] : ["For another target, replace spec.backup by spec.store"]),
+    `To retry, edit the spec: kubectl edit ensemblerestore/${name} -n ${namespace}`,
   ];
   return { phase: "Refused", message: lines.join("\n"), facts: { refusedFor: digestOf(attempt) } };
 }
 
 function explainChoice({ store, archive }: Attempt, { archives, omitted }: StoreListing): string[] {
   const subject = `EnsembleBackupStore ${store.name}`;
-  if (archives.length === 0) return [`${subject} has no archive: check the place that it names`];
+  if (archives.length === 0) return [`${subject} has no archive: check its location`];
   const isOneOfSeveral = archive === null || archives.some((one) => one.archive === `${archive}~1`);
   const problem = isOneOfSeveral ? "has several archives" : `has no archive ${archive}`;
   return [`${subject} ${problem}. Set spec.archive to one of these:`, ...list(archives, omitted)];
@@ -93,14 +93,14 @@ function explainMoment(
     return [reason, "For this time, set spec.archive to one of these:", ...list(fitting, 0)];
   }
   if (others.length === 0) return [reason];
-  return [reason, "These can be named as spec.archive, too:", ...list(others, omitted)];
+  return [reason, "Other values for spec.archive:", ...list(others, omitted)];
 }
 
 function list(archives: readonly ArchiveStatus[], omitted: number): string[] {
   const lines = archives.slice(0, LISTED_MAX).map(({ archive, namespace, ensemble, ranges }) => {
     const owner = ensemble === undefined ? "" : ` (${namespace ?? ""}/${ensemble})`;
     const times = ranges.map(({ from, to }) => `${from} to ${to}`).join(", ");
-    return `  ${archive}${owner}: ${times || "no moment"}`;
+    return `  ${archive}${owner}: ${times || "nothing restorable"}`;
   });
   const more = archives.length - lines.length + omitted;
   return more === 0 ? lines : [...lines, `  and ${more} more: see the status of the store`];

@@ -18,7 +18,7 @@ export const CACHED_TYPES: readonly CachedType[] = [
   ...[...CHILDREN, POD].map((type) => ({ type, labelSelector: OURS })),
 ];
 
-/** The kinds whose objects own pods, by the ending of the names of these pods' owners. */
+/** The owning resource type, by the name suffix of its Deployment or Job. */
 const OWNERS: Readonly<Record<string, ResourceType>> = {
   archiver: SCHEDULE,
   backup: BACKUP,

@@ -6,7 +6,7 @@ import type { HistorySummary } from "../../backup/index.ts";
 import type { ArchiveStatus } from "../api/backup-status.ts";
 import { ensembleOfHost } from "../desired/member-names.ts";
 
-/** Why a pod cannot restore a moment, however often it tries. */
+/** A permanent reason why a pod cannot restore the recovery target. */
 export interface PodRefusal {
   /** The history that it has read; null if it could not choose one. */
   readonly archive: string | null;
@@ -18,7 +18,7 @@ export interface StoreListing {
   readonly archives: readonly ArchiveStatus[];
   /** Histories that did not fit. */
   readonly omitted: number;
-  /** About the first folder that cannot be read. */
+  /** About the first directory that cannot be read. */
   readonly warning?: string | undefined;
   readonly refusal?: PodRefusal | undefined;
 }

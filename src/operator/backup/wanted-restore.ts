@@ -41,7 +41,7 @@ export function hasConsent({ ensembleUid }: RestoreSpec, ensemble: Ensemble): bo
   return ensembleUid === ensemble.status?.ensembleUid;
 }
 
-/** Whether a restore was to begin another `Ensemble` of this name, and is about to go with it. */
+/** Whether a restore is left over from a deleted `Ensemble` of this name. */
 function isOfFormerObject(restore: KubeObject, ensembleUid: string): boolean {
   const isOfEnsemble = ownersOf(restore).some(({ kind }) => kind === "Ensemble");
   return isOfEnsemble && !isOwnedBy(restore, ensembleUid);

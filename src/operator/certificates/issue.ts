@@ -15,7 +15,7 @@ export interface CertificateRequest {
 }
 
 const DAY_MS = 86_400_000;
-/** A certificate begins this much earlier, because the clocks of other machines may be behind. */
+/** Certificates are backdated by this much, to tolerate clock skew. */
 const SKEW_MS = 3_600_000;
 
 const Tag = {
@@ -55,7 +55,7 @@ const SIGNS_CERTIFICATES_AND_LISTS = constant(Tag.bits, "0106");
 const SIGNS_HANDSHAKES = constant(Tag.bits, "0780");
 const ALGORITHM = sequence(objectId("ecdsaWithSha256"));
 
-/** Creates an authority that signs its own certificate. */
+/** Creates a self-signed CA. */
 export function issueRoot(request: CertificateRequest): KeyStore {
   return issue(request, null, [
     extension("basicConstraints", sequence(TRUE, NO_INTERMEDIATES), "critical"),

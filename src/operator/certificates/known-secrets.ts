@@ -5,7 +5,7 @@ import { TLS_USES, needsCertificates } from "../desired/tls.ts";
 import type { ClusterReader } from "../objects/cluster-reader.ts";
 import { readTlsSecrets, type TlsSecrets } from "./read-secrets.ts";
 
-/** The age at which Secrets are read again: if something is wrong, the user's, and only our own. */
+/** Cache lifetimes: after a problem, with user-provided Secrets, and with only the operator's. */
 const TROUBLED_MS = 5_000;
 const USERS_MS = 60_000;
 const OWN_MS = 3_600_000;

@@ -55,7 +55,7 @@ function compareStores(
   };
 }
 
-/** A certificate ends with the first of its issuers. */
+/** A certificate expires as soon as any certificate in its chain does. */
 function lifetimeOf(stores: Stores): Lifetime {
   const ends = (trustPath(stores) ?? stores.chain).map((link) => link.validToDate.getTime());
   return { startsMs: stores.chain[0].validFromDate.getTime(), endsMs: Math.min(...ends) };

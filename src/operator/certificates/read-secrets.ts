@@ -1,5 +1,5 @@
 /**
- * Reads the Secrets behind an ensemble's TLS: its own authority, the user's certificates, and the
+ * Reads the Secrets behind an ensemble's TLS: its own CA, the user's certificates, and the
  * Secret that members mount. They are read by name, because the operator may not watch Secrets.
  */
 import { toUtf8 } from "../../base/index.ts";
@@ -17,7 +17,7 @@ import { StoreError, checkStores, parseStores, type StoreEntries, type Stores } 
 /** A Secret from which members get a certificate. */
 export interface Source extends Stores {
   readonly secretName: string;
-  /** True for the own authority, which issues certificates. Those of other sources are copied. */
+  /** True for the built-in CA, which issues certificates. Those of other sources are copied. */
   readonly isOwn: boolean;
 }
 
@@ -25,18 +25,18 @@ export interface Source extends Stores {
 export interface Mounted extends Stores {
   /** The name of the Secret that the certificate came from. */
   readonly source: string;
-  /** When an authority was last added, or took over from another; 0 if that never happened. */
+  /** When a CA was last added, or took over from another; 0 if that never happened. */
   readonly changedMs: number;
 }
 
 export interface TlsSecrets {
   /** The operator's own two Secrets, as far as they exist. */
   readonly objects: Readonly<Record<"authority" | "members", KubeObject | undefined>>;
-  /** Null if it is missing, damaged, copied or not needed. */
+  /** Null if it is missing, corrupt, copied or not needed. */
   readonly authority: Stores | null;
   /** Null for a source that is missing or unusable. */
   readonly sources: Readonly<Record<TlsUse, Source | null>>;
-  /** Null if the Secret is missing, damaged or copied. */
+  /** Null if the Secret is missing, corrupt or copied. */
   readonly mounted: Readonly<Record<TlsUse, Mounted>> | null;
   /** True if an own Secret cannot be read or belongs to somebody else. Nothing is written then. */
   readonly isBlocked: boolean;
@@ -55,7 +55,7 @@ export const TLS_NOTES = {
 const USER_ENTRIES: StoreEntries = { key: "tls.key", chain: "tls.crt", trusted: "ca.crt" };
 const AUTHORITY_ENTRIES: StoreEntries = { ...USER_ENTRIES, trusted: "tls.crt" };
 
-/** @throws KubeError when the API server gives no lasting answer. */
+/** @throws KubeError on a transient API server error. */
 export async function readTlsSecrets(
   fresh: ClusterReader,
   owner: Owner,
@@ -122,7 +122,7 @@ function describeProblem(name: string, error: unknown): string {
 }
 
 function parseUsers(secret: KubeObject | undefined, host: string, nowMs: number): Stores {
-  if (secret === undefined) throw new StoreError("expected it in the namespace of the Ensemble");
+  if (secret === undefined) throw new StoreError("not found in the Ensemble's namespace");
   const stores = parseStores(textsOf(secret), USER_ENTRIES);
   checkStores(stores, host, nowMs);
   return stores;

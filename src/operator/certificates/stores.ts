@@ -73,7 +73,7 @@ export function tlsOptionsOf(stores: Stores): Record<"key" | "cert" | "ca", stri
 
 /** Returns the chain up to the first trusted certificate; null if it reaches none. */
 export function trustPath({ chain, trusted }: Stores): X509Certificate[] | null {
-  // An authority that was renewed with the same key may be there twice.
+  // A CA that was renewed with the same key may be there twice.
   const anchors = trusted.toSorted((a, b) => b.validToDate.getTime() - a.validToDate.getTime());
   for (const [index, link] of chain.entries()) {
     const anchor = anchors.find((one) => one.raw.equals(link.raw) || hasIssued(one, link));
@@ -97,7 +97,7 @@ export function hasIssued(issuer: X509Certificate, certificate: X509Certificate)
 export function checkStores(stores: Stores, host: string, nowMs: number): void {
   const [own] = stores.chain;
   const path = trustPath(stores);
-  if (path === null) throw new StoreError("expected ca.crt to have the issuer of tls.crt");
+  if (path === null) throw new StoreError("tls.crt was not issued by a CA in ca.crt");
   for (const { validFromDate: from, validToDate: to } of path) {
     if (from.getTime() <= nowMs && nowMs <= to.getTime()) continue;
     const found = `one from ${from.toISOString()} to ${to.toISOString()}`;

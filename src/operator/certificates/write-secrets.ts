@@ -66,7 +66,7 @@ export function writeTlsSecret(action: CertificateAction, context: WriteContext)
 
 function createAuthority({ owner: { ensemble }, nowMs }: WriteContext): SecretContent {
   const { caGeneration = TLS_DEFAULTS.caGeneration } = ensemble.spec.tls;
-  // Some clients tell the authorities in a trust store apart only by their names.
+  // Some clients tell the CAs in a trust store apart only by their names.
   const commonName = `Ensemble CA ${randomBytes(8).toString("hex")}`;
   const { key, chain } = issueRoot({ commonName, nowMs, days: AUTHORITY_DAYS });
   return {

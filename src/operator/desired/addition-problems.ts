@@ -52,7 +52,7 @@ function findVolumeProblems(additions: PodAdditions, reserved: ReservedNames): s
   return volumes.flatMap((volume, index) => {
     const { name } = volume;
     if (reserved.volumes.includes(name) || name.startsWith(OWN_VOLUME_PREFIX)) {
-      return `volumes.${index}.name: expected another name, because '${name}' is the operator's`;
+      return `volumes.${index}.name: expected another name, because '${name}' is reserved`;
     }
     if (VOLUME_KINDS.filter((kind) => volume[kind] !== undefined).length !== 1) {
       return `volumes.${index}: expected exactly one of ${VOLUME_KINDS.join(", ")}`;
@@ -73,12 +73,12 @@ function findMountProblems(additions: PodAdditions, reserved: ReservedNames): st
       (folder) => isWithin(path, folder) || isWithin(folder, path),
     );
     if (own === undefined) return [];
-    const expected = `a path that is not in or above the operator's ${own}`;
+    const expected = `a path that does not overlap the reserved ${own}`;
     return `volumeMounts.${index}.mountPath: expected ${expected}, found '${mountPath}'`;
   });
 }
 
-/** Whether a path is a folder or lies below it. Both are normal paths. */
+/** Whether a path is a directory or lies below it. Both are normal paths. */
 export function isWithin(path: string, folder: string): boolean {
   return `${path}/`.startsWith(`${folder}/`);
 }

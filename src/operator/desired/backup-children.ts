@@ -1,5 +1,5 @@
 /**
- * The objects behind the kinds for backups: a Deployment that archives, a Job for a single backup,
+ * The objects behind the backup resources: a Deployment that archives, a Job for a single backup,
  * and a Deployment with a Service that offers restored data to members.
  */
 import type { BackupSpec, RestoreSpec, ScheduleSpec, StoreSpec } from "../api/backup-schemas.ts";
@@ -113,8 +113,8 @@ export function buildBackupJob(
     ...["backup", "create", location, "--server", clientAddress(ensemble)],
     ...archiverTlsArgs(ensemble),
     ...REPORT_ARGS,
-    // A NetworkPolicy admits a new pod only after a moment. The reason of a lasting refusal
-    // must be known before the deadline.
+    // A NetworkPolicy takes a moment to admit a new pod. A permanent failure must still be reported
+    // before the deadline.
     ...["--wait", `${Math.min(BACKUP_WAIT_SECONDS_MAX, Math.floor(deadlineSeconds / 2))}s`],
     ...recipientArgs(store.spec),
   ];
@@ -131,11 +131,11 @@ export function buildBackupJob(
   };
 }
 
-/** What a restore needs to know besides its specification. */
+/** What a restore needs to know besides its spec. */
 export interface RestoreFacts {
   /** The archive's name in the store; null if the store has only one. */
   readonly archive: string | null;
-  /** The transaction up to which to restore, if the specification names a backup. */
+  /** The transaction up to which to restore, if the spec names a backup. */
   readonly zxid: string | null;
   /** The last known transaction of the ensemble whose data is replaced. */
   readonly lastZxid: string;
@@ -187,7 +187,7 @@ export function offerAddress({ name, namespace, uid }: BackupOwner<unknown>): st
 
 /**
  * Returns what a pod needs to follow the members. It gets the operator's password only if they
- * demand a login of clients, or of servers: it then comes by the client port, where ACLs apply.
+ * require client or quorum authentication: it then uses the client port, where ACLs apply.
  */
 function accessOf(ensemble: Ensemble): { readonly hasTls: boolean; readonly logsIn: boolean } {
   const { spec, status } = ensemble;

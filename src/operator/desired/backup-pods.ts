@@ -26,7 +26,7 @@ export const BACKUP_CONTAINER = "backup";
 /** The port for probes, metrics, and restored data. */
 export const BACKUP_PORT = 8080;
 
-/** The least limit of memory that a pod gets by default, in MiB. */
+/** Lower bound of the default memory limit, in MiB. */
 const MEMORY_MIB_MIN = 512;
 
 /** Kubernetes shows the content of this file in the status of the pod. */
@@ -162,7 +162,7 @@ function loginVariables({ ensemble, logsIn = false }: BackupPodOptions): object[
   ];
 }
 
-/** Returns where the commands find the archive: a folder, or the address of a bucket. */
+/** Returns where the commands find the archive: a directory, or the address of a bucket. */
 export function locationOf({ s3 }: StoreSpec): string {
   if (s3 === undefined) return ARCHIVE_FOLDER;
   const { bucket, prefix = "", region, endpoint, pathStyle, singleWriter } = s3;
@@ -189,14 +189,14 @@ export function identityArgs(secretName: string | undefined): string[] {
   return secretName === undefined ? [] : ["--identity", `${IDENTITY_FOLDER}/identity`];
 }
 
-/** Returns the options for the public keys that can open new objects. */
+/** Returns the options with the public keys for which new objects are encrypted. */
 export function recipientArgs({ recipients }: StoreSpec): string[] {
   return recipients.flatMap((recipient) => ["--recipient", recipient]);
 }
 
 /**
- * A quota that demands limits of members demands them here too. A drill or a restore holds all
- * data, as a member does.
+ * A quota that demands limits of members demands them here too. A restore test or a restore holds
+ * all data, as a member does.
  */
 function defaultResources({ spec: { resources } }: Ensemble): object {
   const { cpu, memory } = resources.limits ?? {};

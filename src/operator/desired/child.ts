@@ -24,7 +24,7 @@ export interface SpecObject extends KubeObject {
   readonly spec: object;
 }
 
-/** Texts by key. */
+/** A string map. */
 export type Labels = Readonly<Record<string, string>>;
 
 /** An ensemble as an owner of Kubernetes objects. */

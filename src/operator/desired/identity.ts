@@ -31,7 +31,7 @@ export function adminSecretName({ metadata }: Ensemble): string {
   return `${metadata.name}-admin`;
 }
 
-/** Returns the pods' service account, which has no rights; null if the spec names another one. */
+/** Returns the pods' service account, without permissions; null if the spec names another. */
 export function buildServiceAccount(owner: Owner): KubeObject | null {
   if (owner.ensemble.spec.podTemplate.serviceAccountName !== undefined) return null;
   return buildChild(owner, {

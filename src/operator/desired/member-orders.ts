@@ -1,6 +1,4 @@
-/**
- * The files in the members' ConfigMap that say what to do with their volumes, in both directions.
- */
+/** Formats and parses the ConfigMap files that tell members what to do with their volumes. */
 import { formatHex } from "../../wire/index.ts";
 
 /**
@@ -77,7 +75,7 @@ export function parseRecoveryOrder(text: string): RecoveryOrder | null {
   return { ...uids, survivor: { sid: Number(sid), zxid: BigInt(zxid), ...from } };
 }
 
-/** Renders the last words of a member that has refused a copied volume. */
+/** Renders the termination message of a member that has rejected a copied volume. */
 export function formatCopyReport({ ensemble, ensembleUid }: CopySource): string {
   return `The volume was made for Ensemble ${ensemble} (${ensembleUid})`;
 }

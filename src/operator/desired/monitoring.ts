@@ -59,7 +59,8 @@ export function buildDashboardMap(owner: Owner): KubeObject | null {
   if (dashboard?.enabled !== true) return null;
   const { labels, annotations } = dashboard;
   const { name, namespace } = ensemble.metadata;
-  // The sidecar writes the entries of all ConfigMaps into one folder, so the name must be unique.
+  // The sidecar writes the entries of all ConfigMaps into one directory, so the name must be
+  // unique.
   const file = `ensemble_${namespace}_${name}.json`;
   return buildChild(owner, {
     apiVersion: "v1",

@@ -40,7 +40,7 @@ export const MEMBER_CONTAINER = "ensemble";
  */
 export const LOCAL_VOLUMES = "cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes";
 
-/** Folders in a pod. */
+/** Directories in a pod. */
 const CONFIG_FOLDER = "/etc/ensemble";
 const ACCOUNT_FOLDER = "/var/run/secrets/kubernetes.io/serviceaccount/";
 export const DATA_FOLDER = "/var/lib/ensemble/data";
@@ -132,8 +132,8 @@ function buildContainer(ensemble: Ensemble, options: PodOptions): PodParts["cont
 }
 
 /**
- * Whether a member may fail because of what the user has added. Its last words then say why. Other
- * pods are not replaced just to report them.
+ * Whether a user's additions may make a member fail. Its termination message then shows why. Other
+ * pods are not restarted just to get that policy.
  */
 function hasAdditions({ env = [], secrets = [], volumes = [] }: PodAdditions): boolean {
   return env.length + secrets.length + volumes.length > 0;

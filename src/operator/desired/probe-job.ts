@@ -5,10 +5,10 @@ import { ZONE_LABEL } from "./placement.ts";
 import { MEMBER_CONTAINER, placement, type PodOptions } from "./pod-template.ts";
 import { buildPod } from "./pod.ts";
 
-/** The annotation with what the probe was asked. */
+/** The annotation with the placement constraints that the probe tests. */
 export const QUESTION = "ensemble.dev/question";
 
-/** How long a probe waits for a node, and how long its answer then stands, in seconds. */
+/** How long a probe waits for a node, and how long its result is kept, in seconds. */
 const TIMES = { activeDeadlineSeconds: 240, ttlSecondsAfterFinished: 60 };
 
 export interface ProbeOptions extends Pick<PodOptions, "component" | "image"> {

@@ -30,7 +30,7 @@ export function findTlsKeys({ spec }: Ensemble): string[] {
   );
 }
 
-/** Returns whether the specification asks for TLS or against it; null if it does neither. */
+/** Returns whether the spec asks for TLS or against it; null if it does neither. */
 export function askedTls({ spec: { tls } }: Ensemble): boolean | null {
   return tls.enabled ?? ((tls.quorum ?? tls.client) === undefined ? null : true);
 }
@@ -55,12 +55,12 @@ export function memberTlsName({ metadata }: Ensemble): string {
   return `${metadata.name}-member-tls`;
 }
 
-/** Returns the name of the Secret with the ensemble's own authority, which no pod mounts. */
+/** Returns the name of the Secret with the ensemble's own CA, which no pod mounts. */
 export function ownAuthorityName({ metadata }: Ensemble): string {
   return `${metadata.name}-own-ca`;
 }
 
-/** Returns the name of the ConfigMap with the authorities that clients must trust. */
+/** Returns the name of the ConfigMap with the CAs that clients must trust. */
 export function bundleName({ metadata }: Ensemble): string {
   return `${metadata.name}-ca-bundle`;
 }
@@ -88,7 +88,7 @@ export function requiredHost(ensemble: Ensemble, use: TlsUse): string {
   return `${first}.${metadata.namespace}.svc.${spec.clusterDomain}`;
 }
 
-/** Returns the names for a certificate of the own authority. Scaling does not change them. */
+/** Returns the names for a certificate of the built-in CA. Scaling does not change them. */
 export function ownHosts(ensemble: Ensemble, use: TlsUse): string[] {
   if (use === "quorum") return [requiredHost(ensemble, use)];
   const { metadata, spec } = ensemble;

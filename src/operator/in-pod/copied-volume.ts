@@ -1,8 +1,8 @@
 /**
- * Keeps a copy away from its source. The copy of a namespace or of a volume still names the hosts
- * of the source, and a member that dialled them could take a seat there. So a member starts only if
- * its settings and its volume name its own ensemble. The operator can order that a volume becomes
- * that of the copy (`src/operator/plan/copy.ts`).
+ * Isolates a copy from its source. A copied namespace or volume still names the source's hosts, and
+ * a member that dialled them could join that quorum. So a member starts only if its settings and
+ * its volume name its own ensemble. The operator can tell it to convert the volume for the copy
+ * (`src/operator/plan/copy.ts`).
  */
 import { writeFile } from "node:fs/promises";
 import path from "node:path";
@@ -113,8 +113,8 @@ export async function takeCopy(
       await saveActiveConfig(folder, formatQuorumConfig(makeQuorumConfig({ servers, version })));
     }
   }
-  // The first leader of the copy names a new history. A volume that was copied later than the
-  // others may have more than that leader, and gives it up.
+  // The copy's first leader starts a new history. A volume that was copied later than the others
+  // may be ahead of that leader, and discards the extra transactions.
   const { isIncomplete } = (await peekVolume(settings)) ?? plainVolume;
   const { ensembleId } = settings;
   await saveVolumeRecord(folder, { ensembleId, isIdSettled: true, isIncomplete, givesWay: true });

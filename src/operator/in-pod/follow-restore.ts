@@ -129,7 +129,7 @@ export class RestoreFollower {
         if (this.#state?.is_whole !== true) {
           // The data may have taken long to arrive.
           await checkRestart();
-          logger.info("The data of an archive is ready on the volume", { ensembleUid });
+          logger.info("Restored data is staged on the volume", { ensembleUid });
         }
         this.#state = { ensemble_id: ensembleUid, is_whole: true, problem: null };
         await sleep(RECHECK_MS, null, { signal }).catch(() => null);
@@ -144,6 +144,6 @@ export class RestoreFollower {
 
   #warn(error: unknown): void {
     const reason = messageOf(error);
-    this.#options.logger.warn("The operator's order to restore cannot be followed", { reason });
+    this.#options.logger.warn("Failed to prepare the restore", { reason });
   }
 }

@@ -32,7 +32,7 @@ export function followSettings(
       // them all.
       const reason = messageOf(error);
       if (reason !== knownReason) {
-        logger.error("The new settings cannot be used: nothing changes", { reason });
+        logger.error("Failed to reload the settings; keeping the current ones", { reason });
       }
       retry = setTimeout(reload, RETRY_MS, reason).unref();
     }

@@ -21,7 +21,7 @@ export interface MountedSettings {
   readonly encryption: DiskEncryption | null;
 }
 
-/** Opens the folder that the operator writes. */
+/** Opens the directory that the operator writes. */
 export function openMounted(configFolder: string): Folder {
   return new Folder(nodeFiles, path.resolve(configFolder));
 }
@@ -32,7 +32,8 @@ export async function readSettings(mounted: Folder): Promise<MountedSettings> {
   const file = mounted.fileOf("zoo.cfg");
   const values = new Map(parseProperties(text, file).map(({ key, value }) => [key, value]));
   const dataDir = values.get("dataDir");
-  if (dataDir === undefined) throw new ConfigError({ file, key: "dataDir", expected: "a folder" });
+  if (dataDir === undefined)
+    throw new ConfigError({ file, key: "dataDir", expected: "a directory" });
   const dataLogDir = values.get("dataLogDir") ?? dataDir;
   const ensembleId = values.get("ensemble.id") ?? null;
   return { text, dataDir, dataLogDir, ensembleId, encryption: parseDiskEncryption(text, file) };
@@ -42,7 +43,7 @@ export async function readSettings(mounted: Folder): Promise<MountedSettings> {
 async function readRequired(folder: Folder, name: string): Promise<string> {
   const text = await folder.readText(name, TEXT_BYTES_MAX);
   if (text !== null) return text;
-  throw new ConfigError({ file: folder.fileOf(name), expected: "a file of the operator's" });
+  throw new ConfigError({ file: folder.fileOf(name), expected: "a file written by the operator" });
 }
 
 /** Returns the members that the operator lists. @throws ConfigError */

@@ -55,7 +55,7 @@ export interface RecoveryOptions {
 /**
  * Prepares the volume of member `id` for the recovered ensemble.
  *
- * @param configFolder - the folder that the operator writes.
+ * @param configFolder - the directory that the operator writes.
  * @throws ConfigError when the settings do not belong to that ensemble; EnsembleError when the
  *     survivor's volume is not the expected one; StorageError.
  */
@@ -90,7 +90,7 @@ export async function prepareForRecovery(
   if (isUnused) return;
   if (uid === order.lostUid && order.isCopy === true) {
     await takeCopy(mounted, id, settings);
-    logger.warn("The volume is a copy, and has a new identity now", { from: uid, ensembleUid });
+    logger.warn("Assigned a new identity to the copied volume", { from: uid, ensembleUid });
     return;
   }
   if (uid === order.lostUid && id === survivor?.sid) {
@@ -98,7 +98,7 @@ export async function prepareForRecovery(
   }
   const name = `before-${ensembleUid}`;
   await setFoldersAside(settings, name);
-  logger.warn("Putting the volume aside: the ensemble has been restored or recovered since", {
+  logger.warn("Moved the old data aside: it predates a restore or recovery of the ensemble", {
     folder: settings.dataDir,
     name,
   });
@@ -118,12 +118,12 @@ async function readOrder(
     throw new ConfigError({
       file: mounted.fileOf("zoo.cfg"),
       key: "ensemble.id",
-      expected: `'${podsUid}': the settings of the recovered ensemble are not here yet`,
+      expected: `'${podsUid}': the recovered ensemble's settings are not mounted yet`,
       found: ensembleId ?? "",
     });
   }
   if (order !== null) return order;
-  const expected = "the operator's description of a recovery";
+  const expected = "recovery instructions from the operator";
   throw new ConfigError({ file: mounted.fileOf("recovery"), expected });
 }
 
@@ -143,10 +143,10 @@ async function prepareSurvivor(
   try {
     const config = await aloneWith(await readMembers(mounted), storage, survivor, folders);
     await storage.saveActiveConfig(formatQuorumConfig(config));
-    // Saving the new identity marks the preparation as done. Replaced pods stay out.
+    // Saving the new identity marks the preparation as done. Replaced pods stay fenced.
     const whole = { isIdSettled: true, isIncomplete: false };
     await storage.saveVolume({ ensembleId: ensembleUid, ...whole, fenced });
-    logger.warn("This member continues alone", {
+    logger.warn("Recovering with this member as the only voter", {
       fromZxid: formatHex(survivor.zxid),
       ensembleUid,
     });
@@ -170,13 +170,13 @@ async function aloneWith(
   const own = members.servers.get(BigInt(sid));
   const volume = await storage.readVolume();
   const refuse = (why: string): never => {
-    throw new EnsembleError("refused", `Cannot continue alone with '${dataDir}': ${why}`);
+    throw new EnsembleError("refused", `Cannot recover from '${dataDir}': ${why}`);
   };
   if (own === undefined) return refuse(`expected a line server.${sid} for this member`);
   if (volume?.isIncomplete === true || storage.isQuarantined) return refuse("it has lost its data");
   const found = await verifyFolders(folders, new TreeRecovery());
   if (found.lastZxid < zxid) {
-    return refuse(`it ends with ${formatHex(found.lastZxid)}, expected ${formatHex(zxid)}`);
+    return refuse(`its last zxid is ${formatHex(found.lastZxid)}, expected ${formatHex(zxid)}`);
   }
   const active = await storage.readActiveConfig();
   const version = recoveredVersion({

@@ -1,5 +1,5 @@
 /**
- * Makes the configuration of a member's server from two sources: the read-only folder that the
+ * Makes the configuration of a member's server from two sources: the read-only directory that the
  * operator writes (described in `src/operator/desired/member-config.ts`), and the member's volume.
  * It writes these files:
  *
@@ -33,7 +33,7 @@ export interface PreparedMember {
 /**
  * Writes the files of member `id`.
  *
- * @param configFolder - the folder that the operator writes.
+ * @param configFolder - the directory that the operator writes.
  * @param mayMove - whether the operator's addresses replace those in the volume.
  * @param home - the result of `findHome()`.
  * @throws ConfigError for settings that cannot be used, StorageError for files that cannot be
@@ -75,12 +75,12 @@ export async function prepareMember(
 }
 
 /**
- * Throws when the folder is missing: a volume that is not mounted must not be mistaken for an empty
- * one.
+ * Throws when the directory is missing: a volume that is not mounted must not be mistaken for an
+ * empty one.
  */
 async function refuseMissing(data: Folder): Promise<void> {
   if (await nodeFiles.exists(data.path)) return;
-  throw new ConfigError({ file: data.path, expected: "a folder: is the volume mounted?" });
+  throw new ConfigError({ file: data.path, expected: "a directory: is the volume mounted?" });
 }
 
 /**

@@ -56,7 +56,7 @@ export async function switchToStaged(
   const servers = participantsOf(members);
   await saveActiveConfig(staged, formatQuorumConfig(makeQuorumConfig({ servers, version })));
   const { ensembleUid: ensembleId, settings } = restoring;
-  // Pods that were replaced on lost nodes stay out, also after an interrupted switch.
+  // Pods that were replaced on lost nodes stay fenced, also after an interrupted switch.
   const { fenced } = (await peekVolume(settings)) ?? (await readVolumeRecord(staged)) ?? {};
   await saveVolumeRecord(staged, { ensembleId, isIdSettled: true, isIncomplete: false, fenced });
   await putInUse(staged, restoring);
@@ -69,7 +69,7 @@ export async function switchToStaged(
  */
 export async function takeRestored(source: string, restoring: Restoring): Promise<void> {
   const { settings, ensembleUid, logger } = restoring;
-  logger.warn("Getting the data of an archive", { folder: settings.dataDir });
+  logger.warn("Downloading the restored data", { folder: settings.dataDir });
   for (let attempt = 1; ; attempt += 1) {
     const staged = await stage(settings, { ensembleUid, source }).catch((error: unknown) => {
       if (attempt === ATTEMPTS_MAX) throw error;
@@ -86,7 +86,7 @@ async function putInUse(staged: Folder, restoring: Restoring): Promise<void> {
   await setFoldersAside(settings, formerData);
   const data = new Folder(nodeFiles, path.resolve(settings.dataDir));
   await data.rename(path.basename(staged.path), VERSION_FOLDER);
-  logger.warn("The data of the archive replaces what the volume had", {
+  logger.warn("Replaced the data on the volume with the restored data", {
     folder: data.path,
     formerData,
   });

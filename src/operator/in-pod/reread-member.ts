@@ -17,7 +17,7 @@ import { findConfigKey, formatProperty } from "../../config/keys/index.ts";
 /** Keys that define the members, or name the file that does. */
 const MEMBER_KEYS: readonly string[] = ["server.*", "group.*", "weight.*", "dynamicConfigFile"];
 
-/** Returns the path of the settings file in the folder that the operator writes. */
+/** Returns the path of the settings file in the directory that the operator writes. */
 export function settingsFileOf(configFolder: string): string {
   return path.resolve(configFolder, "zoo.cfg");
 }

@@ -33,7 +33,7 @@ export interface StageOptions {
   readonly signal?: AbortSignal;
 }
 
-/** Returns the folder with the whole data for an identity; null if the volume has none. */
+/** Returns the directory with the whole data for an identity; null if the volume has none. */
 export async function findStaged(dataDir: string, ensembleUid: string): Promise<Folder | null> {
   const folder = dataFolder(dataDir).within(`${WHOLE_PREFIX}${ensembleUid}`);
   return (await nodeFiles.exists(folder.path)) ? folder : null;
@@ -55,7 +55,7 @@ export async function stage(settings: MountedSettings, options: StageOptions): P
   const arriving = new Folder(nodeFiles, data.fileOf(ARRIVING), keys);
   const accept = async (offer: Offer): Promise<void> => {
     if (checksum !== undefined && offer.checksum !== checksum) {
-      throw new Error("it offers other data by now");
+      throw new Error("the offered data has changed");
     }
     if (offer.footprintBytes > dataBytesMax) {
       throw new Error(
@@ -94,7 +94,7 @@ async function checkRoom(data: Folder, { files }: Offer): Promise<void> {
   if (blocks === 0 || bavail * bsize >= needed) return;
   throw new Error(
     `it needs ${formatBytes(needed)} on the volume, and ${formatBytes(bavail * bsize)} are free. ` +
-      "Raise spec.storage.size, or delete folders before-<uid> of earlier restores",
+      "Raise spec.storage.size, or delete the before-<uid> directories of earlier restores",
   );
 }
 

@@ -1,12 +1,12 @@
 /**
- * Counts the hand-overs that failed in a row under the same leader. After some failures the planner
- * stops a leader without a hand-over. The count may be lost at any moment.
+ * Counts the leadership transfers that failed in a row under the same leader. After some failures
+ * the planner stops a leader without a leadership transfer. The count may be lost at any moment.
  */
 export class FailedHandOvers {
   #leader: number | null = null;
   #count = 0;
 
-  /** Records a hand-over that failed while `leader` led. */
+  /** Records a leadership transfer that failed while `leader` led. */
   note(leader: number): void {
     this.#count = this.under(leader) + 1;
   }

@@ -79,9 +79,9 @@ export async function* checkImport(
     yield* readMembers(sessions, signal);
   } catch (error) {
     if (error instanceof ZkError) {
-      yield problem("ServersUnreachable", `The old servers do not serve: ${error.message}`);
+      yield problem("ServersUnreachable", `The old servers are not serving: ${error.message}`);
     } else if (signal.aborted) {
-      yield problem("ServersUnreachable", "The old servers do not answer in time");
+      yield problem("ServersUnreachable", "Timed out waiting for the old servers");
     } else throw error;
   } finally {
     await Promise.all(sessions.map(({ client }) => client.close().catch(() => undefined)));
@@ -94,7 +94,7 @@ async function openSession(
 ): Promise<Session | Problem> {
   try {
     if ((await askImportedServer({ sid: 0, address })) === null) {
-      return problem("ServersUnreachable", `${address} does not serve, or does not answer 'srvr'`);
+      return problem("ServersUnreachable", `${address} is not serving, or does not allow 'srvr'`);
     }
     const client = await connect(address, {
       ...fixedSession,
@@ -106,7 +106,7 @@ async function openSession(
     return { address, client };
   } catch (error) {
     if (!(error instanceof ZkError)) throw error;
-    return problem("ServersUnreachable", `${address} accepts no session: ${error.message}`);
+    return problem("ServersUnreachable", `Cannot open a session on ${address}: ${error.message}`);
   }
 }
 
@@ -120,7 +120,7 @@ async function* readMembers(
   await client.sync("/", { signal });
   const lines = (await client.getConfig({ signal })).text.split("\n");
   if (lines.some((line) => line.startsWith("group."))) {
-    yield problem("NotAnEnsemble", "The quorums of the old servers have groups and weights");
+    yield problem("NotAnEnsemble", "The old servers use hierarchical quorums (groups and weights)");
   }
   const found = lines.flatMap((line) => {
     const sid = /^server\.(\d{1,15})=/u.exec(line)?.[1];
@@ -151,7 +151,10 @@ function identify(
     return problem("ServersUnlisted", `No client address is listed for ${line}`);
   }
   if (hostsOf(line).some((host) => isWildcard(host))) {
-    return problem("AddressesUnusable", `Nobody can find a server by ${line}`);
+    return problem(
+      "AddressesUnusable",
+      `Members cannot connect to the wildcard address in ${line}`,
+    );
   }
   return { sid, address: session.address, line };
 }
@@ -184,7 +187,7 @@ async function findRefusal(client: EnsembleClient, signal: AbortSignal): Promise
   }
   const write = client.setData(CONFIG_NODE, "", NO_NODE_VERSION, { signal });
   if ((await codeOf(write)) !== "noAuth") return null;
-  return problem("NotAllowed", "The old servers do not let this user change members");
+  return problem("NotAllowed", "This user has no permission to reconfigure the old servers");
 }
 
 /** @throws ZkError when there is no answer. */

@@ -1,6 +1,6 @@
 /**
  * The controller's requests to members. This is an interface so that the controller can be tested
- * without servers. Implementations have their own time-outs and end soon after `signal` aborts.
+ * without servers. Implementations have their own timeouts and end soon after `signal` aborts.
  * They treat an answer as the claim of one member, not as a fact.
  */
 import type { TlsOptions } from "../../client/index.ts";
@@ -100,7 +100,7 @@ export interface MemberAccess {
   ): Promise<void>;
 
   /**
-   * Makes the member `by` keep out the pod with this uid. Its report shows when that is durable.
+   * Makes the member `by` fence the pod with this uid. Its report shows when that is durable.
    *
    * @throws OperatorError MEMBERS_REFUSED when it did not, or it is not known whether it did.
    */
@@ -111,7 +111,7 @@ export interface MemberAccess {
   ): Promise<void>;
 
   /**
-   * Makes the leader `from` hand over to `to`, and resolves when it has.
+   * Makes the leader `from` transfer leadership to `to`, and resolves when it has.
    *
    * @throws OperatorError MEMBERS_REFUSED when it did not, or it is not known whether it did.
    */

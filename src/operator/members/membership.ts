@@ -20,7 +20,7 @@ export interface EnsembleAccess {
   /** The operator's credentials: `user:password` for each identity. */
   readonly credentials: readonly string[];
   readonly tls?: TlsOptions | undefined;
-  /** Time limit for the connection. */
+  /** Timeout for the connection. */
   readonly timeoutMs: number;
   /** Aborts the connection attempt and all requests. */
   readonly signal: AbortSignal;

@@ -45,7 +45,7 @@ const POD_PLACES: MemberPlaces = {
   lineOf: ({ ensemble, clientPort }, sid, role) => serverLine(ensemble, sid, role, clientPort),
 };
 
-/** Time limit for a report: a member that takes longer is not healthy. */
+/** Timeout for a report: a member that takes longer is not healthy. */
 const REPORT_TIMEOUT_MS = 3_000;
 const READ_TIMEOUT_MS = 5_000;
 const CHANGE_TIMEOUT_MS = 15_000;
@@ -131,7 +131,7 @@ export class NetworkMemberAccess implements MemberAccess {
   ): Promise<void> {
     const refusal = await this.#command(target, from, ["transfer_leadership", to], signal);
     if (refusal === null) return;
-    throw refused(`Member ${from} did not hand over to member ${to}: ${refusal}`);
+    throw refused(`Leadership transfer from member ${from} to member ${to} failed: ${refusal}`);
   }
 
   async shedClients(
@@ -141,7 +141,7 @@ export class NetworkMemberAccess implements MemberAccess {
   ): Promise<void> {
     const body = { percentage, keep_local_sessions: true };
     const refusal = await this.#command(target, sid, ["shed_connections", sid, body], signal);
-    if (refusal !== null) throw refused(`Member ${sid} did not shed clients: ${refusal}`);
+    if (refusal !== null) throw refused(`Member ${sid} failed to shed clients: ${refusal}`);
   }
 
   async fencePod(
@@ -150,7 +150,7 @@ export class NetworkMemberAccess implements MemberAccess {
     signal: AbortSignal,
   ): Promise<void> {
     const refusal = await this.#command(target, by, ["fence", uid], signal);
-    if (refusal !== null) throw refused(`Member ${by} did not fence pod ${uid}: ${refusal}`);
+    if (refusal !== null) throw refused(`Member ${by} failed to fence pod ${uid}: ${refusal}`);
   }
 
   /** Runs a command with the operator's password. Returns why it failed, or null. */
@@ -203,7 +203,7 @@ export class NetworkMemberAccess implements MemberAccess {
       } catch (error) {
         if (error instanceof ZkError) throw refused(error.message, error);
         if (!limited.aborted) throw error;
-        throw refused("The ensemble did not answer in time to a change of its members", error);
+        throw refused("The reconfiguration timed out", error);
       }
     });
   }
@@ -263,7 +263,7 @@ async function withLimit<T>(
 ): Promise<T> {
   const limited = new AbortController();
   const end = (): void => limited.abort(signal.reason);
-  const timer = setTimeout(() => limited.abort(new Error("It took too long")), timeoutMs);
+  const timer = setTimeout(() => limited.abort(new Error("Timed out")), timeoutMs);
   if (signal.aborted) end();
   else signal.addEventListener("abort", end);
   try {
@@ -271,6 +271,6 @@ async function withLimit<T>(
   } finally {
     clearTimeout(timer);
     signal.removeEventListener("abort", end);
-    limited.abort(new Error("It is over"));
+    limited.abort(new Error("Finished"));
   }
 }

@@ -12,7 +12,7 @@ import { annotationsOf } from "./cluster-reader.ts";
 /** Annotation with the hash of what was applied. It reveals fields that are no longer wanted. */
 const MARK = "ensemble.dev/applied";
 
-/** Marks without this prefix are from 0.2.0, whose backups never gave up their first fields. */
+/** Marks without this prefix are from 0.2.0, which never pruned fields of backup children. */
 const MARK_PREFIX = "2:";
 
 interface Applied {

@@ -55,7 +55,7 @@ export function assertOurs(object: KubeObject, wanted: Wanted): void {
   throw new OperatorError("NAME_TAKEN", problem);
 }
 
-const SOMEBODY_ELSE = "belongs to somebody else";
+const SOMEBODY_ELSE = "has another owner";
 
 function identityOf(wanted: Wanted) {
   const any = { apiVersion: "", kind: "", name: "", content: {} };
@@ -146,7 +146,7 @@ export async function deleteUnwatched(
   }
 }
 
-/** Replaces what an apply would only add to. The Service keeps its address and its connections. */
+/** Takes over a Service by patch, since an apply only merges. Its IP and connections are kept. */
 function inherit(client: KubeClient, service: KubeObject, child: Manifest): Promise<KubeObject> {
   const { selector, ports } = child["spec"] as { selector: object; ports: object };
   const consent = `/metadata/annotations/${SUCCESSOR.replace("/", "~1")}`;

@@ -84,7 +84,7 @@ export function createdMsOf({ metadata }: KubeObject): number {
   return Date.parse(String(metadata["creationTimestamp"]));
 }
 
-/** Whether a pod was deleted by force. */
+/** Whether a pod was force-deleted. */
 export function isAbandoned({ metadata }: KubeObject): boolean {
   return metadata["deletionGracePeriodSeconds"] === 0;
 }

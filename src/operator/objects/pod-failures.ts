@@ -1,11 +1,11 @@
-/** Why a pod fails, in the words of its container or of Kubernetes' Events. */
+/** Finds why a pod fails, from its termination message or from Events. */
 import { EVENT, KubeError, statusOf, type KubeClient, type KubeObject } from "../../kube/index.ts";
 import { createdMsOf } from "./cluster-reader.ts";
 
 /** What each line of a command's error begins with. */
 const ERROR_PREFIX = "ensemble: ";
 
-/** The first attempts of a new pod to mount its volumes may fail for no lasting reason. */
+/** A new pod's first mount failures may be transient. */
 const MOUNTING_MS = 20_000;
 
 /** Returns the error of a command at the end of a log, which may have several lines; or null. */

@@ -58,7 +58,7 @@ export const MONITORING: readonly ResourceType[] = [
   typeOf("monitoring.coreos.com", "v1", "PrometheusRule"),
 ];
 
-/** The kinds that are not watched: a cluster may lack them, or the operator the right to them. */
+/** The kinds that are not watched: a cluster may lack them, or the operator access to them. */
 export const UNWATCHED: readonly ResourceType[] = [...MONITORING, ENDPOINT_SLICE];
 
 /** The kinds of all children but those in `UNWATCHED`. Secrets are never listed or watched. */

@@ -48,7 +48,7 @@ export function planAdoption(view: EnsembleView): EnsembleStep | null {
   const voters = observed.members.flatMap((each) => (each.claims.length > 0 ? [each.sid] : []));
   const firstSid = Math.max(...claims.map((claim) => claim.firstSid));
   const sizes: Sizes = sizesCovering({ version: 0n, voters, observers: [] }, firstSid);
-  const reason = `${nameMembers(view, voters)} already had volumes, so the ensemble continues`;
+  const reason = `${nameMembers(view, voters)} already had volumes, so the ensemble resumes`;
   const renewal = renewals.find((one) => one.ensembleUid === ensembleUid);
   const isRecovering = claims.every((claim) => claim.ensembleUid !== ensembleUid);
   const past = renewal && { recovery: renewal.recovery, isRecovering };
@@ -98,7 +98,7 @@ export function planRenewalMark({ observed }: EnsembleView): EnsembleStep | null
       (each) => each.state !== "terminating" && isOurs(each) && lacksRenewal(each, recorded),
     );
     if (claim === undefined) continue;
-    const reason = "The claims must name the new identity before any volume changes";
+    const reason = "Recording the new identity on the claims before any volume changes";
     const progress = recovery.source === undefined ? "Recovering" : "Restoring";
     return { action: markOf(member, claim, recorded), reason, progress };
   }

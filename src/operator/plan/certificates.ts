@@ -1,6 +1,6 @@
 /**
  * Keeps the members' Secret in step with the sources of its certificates. Members load it at
- * different times, so an authority is replaced in three steps: all trust the new one, all show its
+ * different times, so a CA is replaced in three steps: all trust the new one, all show its
  * certificate, all drop the old one. Each step waits until the members report the one before.
  * Clients cannot report, so they get time instead. No step needs a quorum, because an expired
  * certificate may be the reason why there is none.
@@ -9,9 +9,9 @@ import type { CertificateAction, EnsembleAction, EnsembleStep } from "./ensemble
 import { nameMembers, type EnsembleView } from "./ensemble-view.ts";
 import type { Fingerprints, Lifetime, ObservedStores } from "./tls-observed.ts";
 
-/** The part of its life after which a certificate is renewed. */
+/** The fraction of its lifetime after which a certificate is renewed. */
 const RENEWAL_AGE = 2 / 3;
-/** The part of its life after which its successor waits neither for clients nor silent members. */
+/** The fraction after which rotation no longer waits for clients or unreachable members. */
 const URGENT_AGE = 5 / 6;
 
 const PURPOSES = { quorum: "between members", client: "for clients" } as const;
@@ -29,11 +29,11 @@ export function planCertificates(view: EnsembleView): EnsembleStep | null {
   if (certificates === undefined || certificates.isBlocked) return null;
   const { authority, stores, problems, nowMs } = certificates;
   const create = (reason: string): EnsembleStep => securing({ kind: "createAuthority" }, reason);
-  if (authority === "missing") return create("The ensemble has no authority");
+  if (authority === "missing") return create("The ensemble has no CA");
   if (authority !== "unused") {
     const isAsked = authority.generation !== view.wanted.tls?.caGeneration;
     if (isAsked) return create("spec.tls.caGeneration has changed");
-    if (ageOf(authority, nowMs) > RENEWAL_AGE) return create("The authority is due for renewal");
+    if (ageOf(authority, nowMs) > RENEWAL_AGE) return create("The CA is due for renewal");
   }
   if (stores === null) {
     const reason = "The members have no usable Secret yet";
@@ -66,36 +66,36 @@ function planStores(
   };
 
   if (!includesAll(stores.trusted, source.trusted)) {
-    return change("trust", `There is a new authority ${purpose}`);
+    return change("trust", `There is a new CA ${purpose}`);
   }
   if (!stores.isCurrent || source.isNew || (source.isOwn && age > RENEWAL_AGE)) {
     if (source.hasSameIssuer) return change("renew", `The certificate ${purpose} is out of date`);
     // A user who names another Secret has clients that expect its certificate.
     const isPressing = source.isNew || age > URGENT_AGE;
     return (
-      members("trust the new authority", ({ trusted }) => includesAll(trusted, source.trusted)) ??
-      (isPressing ? null : clients("trust the new authority")) ??
-      change("switch", `The new authority ${purpose} is trusted`)
+      members("trust the new CA", ({ trusted }) => includesAll(trusted, source.trusted)) ??
+      (isPressing ? null : clients("trust the new CA")) ??
+      change("switch", `The new CA ${purpose} is trusted`)
     );
   }
   const isShown = ({ certificate }: Fingerprints): boolean => certificate === stores.certificate;
   if (!includesAll(source.trusted, stores.trusted)) {
     return (
       members("load the new certificate", isShown) ??
-      clients("replace their certificates of the old authority") ??
-      change("distrust", `The old authority ${purpose} is no longer used`)
+      clients("replace their certificates from the old CA") ??
+      change("distrust", `The old CA ${purpose} is no longer used`)
     );
   }
   const isLoaded = (loaded: Fingerprints): boolean =>
     isShown(loaded) && loaded.trusted.join() === stores.trusted.join();
-  // Nothing depends on this step, so a silent member is no reason to report it.
+  // Nothing depends on this step, so an unreachable member is no reason to report it.
   const isDone = findBehind(view, stores, isLoaded, true).length === 0;
   return isDone ? null : members("load the changed certificates", isLoaded);
 }
 
 /**
- * Returns the members that may lack something. A pending pod counts as silent: it may have mounted
- * the Secret already, or run on a node that no longer reports.
+ * Returns the members that may lack something. A pending pod counts as unreachable: it may have
+ * mounted the Secret already, or run on a node that no longer reports.
  */
 function findBehind(
   { observed }: EnsembleView,
@@ -112,7 +112,7 @@ function findBehind(
   return behind.map(({ sid }) => sid);
 }
 
-/** Returns the part of a life that is over. */
+/** Returns the elapsed fraction of a lifetime. */
 function ageOf({ startsMs, endsMs }: Lifetime, nowMs: number): number {
   return (nowMs - startsMs) / (endsMs - startsMs);
 }

@@ -40,9 +40,9 @@ function progressOf(view: EnsembleView): EnsembleStep["progress"] {
 }
 
 function describeChange(isFormCurrent: boolean, isFounding: boolean): string {
-  if (!isFormCurrent) return "The objects of the members are missing or out of date";
-  if (isFounding) return "The founders need permission to form the ensemble";
-  return "The ensemble is running, so no member may form one any more";
+  if (!isFormCurrent) return "The members' Kubernetes objects are missing or out of date";
+  if (isFounding) return "Allowing the initial members to bootstrap the ensemble";
+  return "Disabling bootstrap, because the ensemble is running";
 }
 
 /**
@@ -59,7 +59,7 @@ export function planSizes(view: EnsembleView): EnsembleStep | null {
     if (fromReplicas < replicas) {
       const isWaking = component === "members" && fromReplicas === 0;
       const isRecovering = observed.recorded.phase === "Recovering";
-      const reason = `There are fewer pods of ${component} than recorded`;
+      const reason = `The ${component} StatefulSet has fewer replicas than status.sizes`;
       const progress = isRecovering ? "Recovering" : isWaking ? "Waking" : "Scaling";
       return { action, reason, progress };
     }

@@ -1,6 +1,6 @@
 /**
  * Derives the conditions of an ensemble from what is wanted, what was observed, and the planner's
- * answer. Messages contain no times and no figures that change by themselves, so that a status
+ * answer. Messages contain no times and no values that change by themselves, so that a status
  * changes only if its meaning does.
  */
 import { isMajority } from "../../base/index.ts";
@@ -53,9 +53,9 @@ export type ConditionFacts = {
 
 const HIBERNATED = { reason: "Hibernated", message: "The ensemble is hibernated" } as const;
 const FORMING = { reason: "Forming", message: "The ensemble has not served yet" } as const;
-const NOT_OBSERVED = { reason: "NotObserved", message: "No member answers the operator" } as const;
+const NOT_OBSERVED = { reason: "NotObserved", message: "No member is reachable" } as const;
 const PAUSED = { reason: "Paused", message: "The ensemble is paused" } as const;
-const NO_QUORUM = "No quorum of the voters serves";
+const NO_QUORUM = "The ensemble has no quorum";
 
 /** Returns the facts for all conditions. `step` is the planner's answer to the same arguments. */
 export function describeConditions(
@@ -115,7 +115,7 @@ function describeReady(view: EnsembleView): ConditionFact<"Ready"> {
     return { reason: "PodsDiffer", message: `${nameMembers(view, outdated)} must be replaced` };
   }
   if (!children.isCurrent || !children.isSettled) {
-    return { reason: "PodsDiffer", message: "The objects of the members are out of date" };
+    return { reason: "PodsDiffer", message: "The members' Kubernetes objects are out of date" };
   }
   const step = planVolumes(view);
   if (step !== null) return { reason: "VolumesDiffer", message: step.reason };
@@ -138,23 +138,23 @@ function describeDegraded(view: EnsembleView, step: EnsembleStep): ConditionFact
     return { reason: "QuorumLost", message: lost === null ? NO_QUORUM : `${NO_QUORUM}. ${lost}` };
   }
   if (lost !== null) return { reason: "NodeLost", message: lost };
-  // Members that have switched take the others for strangers meanwhile.
+  // Until all have switched, members see each other as belonging to different ensembles.
   if (isRestoring && recovery.staged !== undefined && !hasQuorum(view)) {
-    return { reason: "Starting", message: "The members switch to the data of an archive" };
+    return { reason: "Starting", message: "The members are switching to the restored data" };
   }
   const broken = describeHold(view) ?? findBroken(view);
   if (broken !== null) return broken;
   if (common === null && !hasQuorum(view)) {
-    return { reason: "Starting", message: "The members restart with the data of an archive" };
+    return { reason: "Starting", message: "The members are restarting with the restored data" };
   }
   const unhealthy = unhealthyMembers(view);
   const isByOurHand = step.progress !== "AsWanted" && step.progress !== "Waiting" && !staging;
   if (common === null && unhealthy.length > 0 && !isByOurHand && !wanted.isPaused) {
-    const verb = unhealthy.length === 1 ? "does" : "do";
-    const message = `${nameMembers(view, unhealthy)} should serve, but ${verb} not`;
+    const verb = unhealthy.length === 1 ? "is" : "are";
+    const message = `${nameMembers(view, unhealthy)} ${verb} unavailable`;
     return { reason: "MemberUnavailable", message };
   }
-  return findUnusable(view) ?? { reason: "AsExpected", message: "Nothing is known to be broken" };
+  return findUnusable(view) ?? { reason: "AsExpected", message: "No problems detected" };
 }
 
 /** Returns the worst problem that members, pods or claims report; null if there is none. */
@@ -187,17 +187,16 @@ function findBroken(view: EnsembleView): ConditionFact<"Degraded"> | null {
       "The image cannot be pulled",
       ({ pod }) => pod?.trouble === "imageUnavailable",
     ],
-    ["PodUnschedulable", "No node accepts the pod", ({ pod }) => pod?.trouble === "unschedulable"],
+    ["PodUnschedulable", "A pod is unschedulable", ({ pod }) => pod?.trouble === "unschedulable"],
     [
       "VolumeGrowthFailed",
-      "A volume did not grow; its claim's conditions and Events have the reason",
+      "Volume expansion failed; see the claim's conditions and Events",
       (member) => isMember(member) && isAnyGrowth(member, "failed"),
     ],
     [
       "VolumeGrowthRefused",
-      "A claim cannot grow. Set allowVolumeExpansion in its StorageClass, take the size back, " +
-        "or delete the " +
-        "claims one by one to get larger volumes",
+      "Cannot expand a claim. Set allowVolumeExpansion in its StorageClass, revert the size, " +
+        "or delete the claims one by one to get larger volumes",
       (member) => isAnyGrowth(member, "refused"),
     ],
   ];
@@ -213,16 +212,16 @@ function describeQuorum(view: EnsembleView): ConditionFact<"QuorumAvailable"> {
   const common = describeCommon(view);
   if (common !== null) return common;
   if (hasQuorum(view)) {
-    return { reason: "QuorumServes", message: "A leader and a majority of the voters serve" };
+    return { reason: "QuorumServes", message: "A leader and a majority of the voters are serving" };
   }
   const { committed, members, recorded } = view.observed;
   const voters =
     committed?.voters ?? sidsOf({ ...recorded.sizes, observers: 0 }, recorded.firstSid);
   const running = members.filter(({ sid, pod }) => voters.includes(sid) && pod?.isReady === true);
   if (isMajority(running.length, voters.length)) {
-    return { reason: "NoLeader", message: "Enough voters run, but none of them leads" };
+    return { reason: "NoLeader", message: "Enough voters are running, but there is no leader" };
   }
-  return { reason: "TooFewVoters", message: "Fewer voters than a majority serve" };
+  return { reason: "TooFewVoters", message: "Too few voters are ready to form a quorum" };
 }
 
 function describeScaleGate(view: EnsembleView): ConditionFact<"ScaleAllowed"> {
@@ -261,7 +260,7 @@ function describeConfiguration(view: EnsembleView): ConditionFact<"Configuration
   const reloading = membersToReload(view);
   if (reloading.length > 0) {
     const names = nameMembers(view, reloading);
-    const message = `${names} must reread the settings, or cannot report it`;
+    const message = `${names} must reload the settings, or cannot report having done so`;
     return { reason: "ReloadPending", message };
   }
   return { reason: "InSync", message: "Every member runs with the settings of the spec" };
@@ -275,9 +274,9 @@ function describeTls(view: EnsembleView): ConditionFact<"TlsInSync"> {
   const { stage = "Off" } = view.observed.recorded.tls ?? {};
   const isOn = view.wanted.tls?.asked ?? stage !== "Off";
   if (stage !== (isOn ? "Required" : "Off")) {
-    return { reason: "Switching", message: "TLS changes when the ensemble is running" };
+    return { reason: "Switching", message: "TLS will change once the ensemble is running" };
   }
-  if (!isOn) return { reason: "Off", message: "Members use no TLS: see spec.tls.enabled" };
+  if (!isOn) return { reason: "Off", message: "TLS is disabled: see spec.tls.enabled" };
   const step = planCertificates(view);
   if (step === null) return { reason: "InSync", message: "Members use TLS" };
   const reason = step.action.kind === "none" ? "AwaitingClients" : "Rotating";

@@ -20,7 +20,7 @@ export function planCopy(view: EnsembleView): EnsembleStep | null {
   const progress = "Recovering";
   const filling = members.filter(({ pod }) => pod?.isBeingFilled === true).map(({ sid }) => sid);
   if (filling.length > 0) {
-    const reason = `${nameMembers(view, filling)} must get the files of the backup first`;
+    const reason = `${nameMembers(view, filling)} must wait for the volume restore to finish`;
     return { action: { kind: "wait" }, reason, progress };
   }
   const unused = { survivor: recorded.firstSid, zxid: 0n, others: [] };
@@ -31,7 +31,7 @@ export function planCopy(view: EnsembleView): EnsembleStep | null {
 
 /**
  * Returns the `Ensemble` from which this one has its identity, or most of its founders' volumes.
- * Any other copied volume is a stranger in an ensemble with its own data, and stays as it is.
+ * Any other copied volume is foreign to an ensemble with its own data, and stays as it is.
  */
 function findSource({ observed }: EnsembleView): CopySource | undefined {
   const { members, recorded, committed, copiedFrom = [] } = observed;
@@ -54,7 +54,7 @@ export function planCopyCertificates(view: EnsembleView): EnsembleStep | null {
 
 export function describeCopy({ ensemble, ensembleUid }: CopySource): string {
   return (
-    `The volumes are copies of those of Ensemble ${ensemble} (${ensembleUid}). They continue as ` +
-    "an ensemble of their own, with a new identity"
+    `The volumes were copied from Ensemble ${ensemble} (${ensembleUid}). They form a separate ` +
+    "ensemble with a new identity"
   );
 }

@@ -21,11 +21,11 @@ import type {
 
 /** The reason for deleting a pod, for an Event. The StatefulSet recreates the pod. */
 export type DeletionReason =
-  /** The pod differs from the specification. */
+  /** The pod differs from the spec. */
   | "OutOfDate"
-  /** The pod differs from the specification, and does not serve either. */
+  /** The pod differs from the spec, and does not serve either. */
   | "OutOfDateAndUnready"
-  /** The member's process keeps ending. */
+  /** The member's process keeps exiting. */
   | "CrashLooping"
   /** The pod is fenced, and its volume is needed for a quorum. */
   | "Fenced"
@@ -42,13 +42,13 @@ export interface Newcomer {
 
 /** A write to one of the operator's Secrets for TLS. */
 export type CertificateAction =
-  /** Create the ensemble's own authority, or replace it. Members do not notice that yet. */
+  /** Create the ensemble's own CA, or replace it. Members do not notice that yet. */
   | { readonly kind: "createAuthority" }
   /** Fill the members' Secret from the sources. */
   | { readonly kind: "createStores" }
   /**
-   * Add the source's authorities, take its certificate (from the same authority or another), or
-   * drop all other authorities.
+   * Add the source's CAs, take its certificate (from the same CA or another), or
+   * drop all other CAs.
    */
   | {
       readonly kind: "changeStores";
@@ -107,7 +107,7 @@ export type EnsembleAction =
   /** Record the step of SASL between the members. */
   | { readonly kind: "recordSasl"; readonly saslStep: number }
   | CertificateAction
-  /** Create or update all children as the specification wants them, with these sizes. */
+  /** Create or update all children as the spec wants them, with these sizes. */
   | { readonly kind: "applyChildren"; readonly sizes: Sizes; readonly isFounding: boolean }
   | {
       readonly kind: "resizeStatefulSet";
@@ -143,7 +143,7 @@ export type EnsembleAction =
       readonly uid: string;
       readonly reason: DeletionReason;
     }
-  /** Make the member `by` permanently keep out the pod with this uid. */
+  /** Make the member `by` permanently fence the pod with this uid. */
   | { readonly kind: "fencePod"; readonly by: number; readonly uid: string }
   /** Remove a fenced pod without waiting for its node to confirm that it has ended. */
   | { readonly kind: "abandonPod"; readonly sid: number; readonly uid: string }
@@ -190,7 +190,7 @@ export type EnsembleAction =
     }
   /** Delete a StatefulSet, but keep its pods: another one with larger volumes adopts them. */
   | { readonly kind: "orphanPods"; readonly component: Component }
-  /** Allow the object that is being deleted to go. */
+  /** Remove the finalizer of the object that is being deleted. */
   | { readonly kind: "release" }
   /** Something is not as wanted, but nothing can be done now: observe again when it changes. */
   | { readonly kind: "wait" }

@@ -84,7 +84,7 @@ export interface Recorded {
    * The number of pods that must exist. It is raised before a pod is created, and lowered after its
    * member has left the membership. After hibernation or the loss of a StatefulSet, the operator
    * restores these sizes. While members are added or removed one by one, they differ from the
-   * specification.
+   * spec.
    */
   readonly sizes: Sizes;
   /** The id of the first voting member: 1, or the first id above those of imported servers. */
@@ -103,7 +103,7 @@ export interface Recorded {
 
 /** The objects that the operator creates for the members, apart from pods and volumes. */
 export interface ObservedChildren {
-  /** Whether all exist and match the specification, apart from `sizes` and `isFounding`. */
+  /** Whether all exist and match the spec, apart from `sizes` and `isFounding`. */
   readonly isCurrent: boolean;
   /** Whether the StatefulSet controller has seen the latest generation, so that pods follow it. */
   readonly isSettled: boolean;
@@ -147,7 +147,7 @@ export interface ObservedPod {
   readonly hasCertificates?: boolean;
   /** True if its member tells the others the pod's uid, so that they can fence it. */
   readonly canBeFenced?: boolean;
-  /** True if it was deleted by force, and only a finalizer keeps it. */
+  /** True if it was force-deleted, and only a finalizer keeps it. */
   readonly isAbandoned?: boolean;
   /** True if a claim that it needs does not exist. */
   readonly lacksClaim?: boolean;
@@ -206,7 +206,7 @@ export type DiskProblem =
   | "foreign"
   /** The data was lost. The member has no vote until it has all data again. */
   | "incomplete"
-  /** The data is damaged and was set aside. */
+  /** The data is corrupt and was set aside. */
   | "quarantined";
 
 /** The settings that a member received last, as it reports them. */
@@ -262,7 +262,7 @@ export interface ObservedReport {
   readonly diskKeys?: readonly string[] | undefined;
   /** Absent for a version that cannot shed clients. */
   readonly load?: ReportedLoad | undefined;
-  /** The uids of the pods that it keeps out; absent for a version without fences. */
+  /** The uids of the pods that it has fenced; absent for a version without fencing. */
   readonly fenced?: readonly string[] | undefined;
   /** Null if it stages nothing; absent while it starts, and for a version that cannot. */
   readonly staged?: ReportedStaging | null | undefined;
@@ -272,7 +272,7 @@ export interface ObservedReport {
   readonly alerts?: readonly ReportedAlert[] | undefined;
 }
 
-/** The condition of an alert that lasts on a member. */
+/** An alert that is firing on a member. */
 export interface ReportedAlert {
   readonly alert: string;
   readonly isFault: boolean;
@@ -312,10 +312,10 @@ export interface FormerVolumes {
 
 /** A pod that finds out whether a node can run a member. */
 export interface ObservedProbe {
-  /** Its question; empty if the specification has changed since. */
+  /** The constraints that it tests; empty if the spec has changed since. */
   readonly question: string;
   readonly hasRun: boolean;
-  /** Why it has not, in the words of Kubernetes; null if that is unknown. */
+  /** Why it has not run, according to Kubernetes; null if unknown. */
   readonly problem: string | null;
 }
 
@@ -348,7 +348,7 @@ export interface EnsembleObserved {
   readonly members: readonly ObservedMember[];
   /** Whether no quorum has served for longer than a restart of all members takes. @default false */
   readonly isDownForLong?: boolean;
-  /** Hand-overs that failed in a row under the present leader. */
+  /** Leadership transfers that failed in a row under the present leader. */
   readonly failedHandOvers: number;
   /** The moves that this operator has asked for by itself. @default 0 */
   readonly ownMoves?: number;
@@ -356,7 +356,7 @@ export interface EnsembleObserved {
   readonly importable: ImportReading | null;
   /** Absent if the ensemble neither has TLS nor will get it. */
   readonly certificates?: ObservedCertificates | undefined;
-  /** Why members could not start with the Secrets and files of the specification. @default none */
+  /** Why members could not start with the Secrets and files of the spec. @default none */
   readonly fileProblems?: readonly string[];
   /** The other ensembles that claims and settings were written for. @default none */
   readonly copiedFrom?: readonly CopySource[];

@@ -1,5 +1,5 @@
 /**
- * The parts of a specification that the planner of whole ensembles needs. The form of pods is not
+ * The parts of a spec that the planner of whole ensembles needs. The form of pods is not
  * one of them: the adapter builds the pods, and reports which of them are out of date.
  */
 import type { ClientTlsRules } from "../api/spec-schema.ts";
@@ -24,20 +24,20 @@ export interface OfferedRestore {
   /** Where members get the data. */
   readonly source: string;
   readonly checksum: string;
-  /** The zxid of the restored moment. */
+  /** The zxid of the recovery point. */
   readonly zxid: bigint;
   /** The identity of the ensemble whose data it replaces; null for a new ensemble. */
   readonly ensembleUid: string | null;
 }
 
 export interface WantedTls {
-  /** Null if the specification asks neither for TLS nor against it. */
+  /** Null if the spec asks neither for TLS nor against it. */
   readonly asked: boolean | null;
   /** The choice for a new ensemble then. Members of an unknown image must first report support. */
   readonly preset: "on" | "ifSupported" | "off";
   readonly clients: ClientTlsRules;
   readonly caGeneration: number;
-  /** The time that clients get for each step from one authority to the next. */
+  /** The time that clients get for each step from one CA to the next. */
   readonly overlapMs: number;
 }
 
@@ -56,7 +56,7 @@ export interface EnsembleWanted {
   readonly isDeleted: boolean;
   /** Whether clients may connect to the leader. @default true */
   readonly isLeaderServing?: boolean;
-  /** Whether clients are evened out after a roll. @default false */
+  /** Whether clients are rebalanced after a rolling restart. @default false */
   readonly rebalancesClients?: boolean;
   /** The import of another ensemble's servers; null if the ensemble does not start with one. */
   readonly import: {

@@ -1,13 +1,13 @@
 /**
  * Fences pods that may still run where nobody can stop them (decision 0027). A pod is fenced
- * when the leader and a majority of the voters keep it out. Members pass fences on whenever they
+ * when the leader and a majority of the voters reject it. Members pass fences on whenever they
  * join a leader, so every later leader learns of it before it serves.
  */
 import type { EnsembleStep } from "./ensemble-action.ts";
 import type { ObservedMember } from "./ensemble-observed.ts";
 import { isCaughtUp, nameMembers, type EnsembleView } from "./ensemble-view.ts";
 
-/** Whether any member keeps a pod out, so that the pod is of no use any more. */
+/** Whether any member has fenced a pod, which makes it unusable. */
 export function isFencedByAny({ observed }: EnsembleView, uid: string | null): boolean {
   return uid !== null && observed.members.some(({ report }) => report?.fenced?.includes(uid));
 }
@@ -21,12 +21,12 @@ export function isFencedByOthers(
   return pod !== null && others.some(({ report }) => report?.fenced?.includes(pod.uid));
 }
 
-/** Whether all members that serve can keep pods out. */
+/** Whether all serving members support fencing. */
 export function canFence(view: EnsembleView): boolean {
   return servingMembers(view).every(({ report }) => report?.fenced !== undefined);
 }
 
-/** Returns the next step until all members that serve keep a pod out; then null. */
+/** Returns the next step until all serving members have fenced a pod; then null. */
 export function planFence(view: EnsembleView, uid: string, reason: string): EnsembleStep | null {
   const lacking = servingMembers(view).filter(
     ({ pod, report }) => pod?.uid !== uid && report?.fenced?.includes(uid) === false,
@@ -44,7 +44,7 @@ export function withFencesFirst(view: EnsembleView, step: EnsembleStep): Ensembl
   const { action, progress } = step;
   if (action.kind !== "addMember" && action.kind !== "removeMember") return step;
   const name = nameMembers(view, [action.sid]);
-  const reason = `${name} comes or goes only when all members have all fences`;
+  const reason = `${name} cannot join or leave until all members know the fenced pods`;
   for (const uid of view.leader?.report?.fenced ?? []) {
     const fence = planFence(view, uid, reason);
     if (fence !== null) return { ...fence, progress };

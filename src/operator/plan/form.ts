@@ -40,7 +40,7 @@ export function planFormed(view: EnsembleView): EnsembleStep | null {
   if (!hasQuorum(view)) return null;
   const marking = planMarking(view, "Forming");
   if (marking !== null) return marking;
-  const reason = "A quorum serves";
+  const reason = "A quorum is serving";
   return { action: { kind: "recordRunning" }, reason, progress: "Forming" };
 }
 

@@ -24,19 +24,19 @@ export function planKeeping(
   return { action: { kind, sid }, reason, progress: "Healing" };
 }
 
-/** Lets go of the kept volumes of a member that has all data on volumes that stay, or has left. */
+/** Releases the kept volumes of a member that has caught up on its final volumes, or has left. */
 export function planRelease(view: EnsembleView, member: ObservedMember): EnsembleStep | null {
   if (!hasKeptVolumes(member) || view.leader === null) return null;
   const { sid } = member;
   const stays = isStaying(view, member);
   if (stays && (!isCaughtUp(view, member) || isVolumeLeaving(member))) return null;
-  const reason = `${nameMembers(view, [sid])} ${stays ? "has all data" : "has left"}`;
+  const reason = `${nameMembers(view, [sid])} ${stays ? "has caught up" : "has left"}`;
   return { action: { kind: "releaseVolumes", sid }, reason, progress: "Healing" };
 }
 
 /**
- * Closes the way back if the new volumes may count for a quorum, but the former ones stay kept.
- * Otherwise, after the loss of the new claim, the next empty one would pass for the first.
+ * Rules out a rollback once the new volumes may have counted for a quorum, but keeps the old ones.
+ * Otherwise, after the loss of the new claim, the next empty one would be mistaken for the first.
  */
 export function planOutdating(view: EnsembleView, member: ObservedMember): EnsembleStep | null {
   const isToRelease = isCaughtUp(view, member) && !isNewClaimDeleted(member);
@@ -46,7 +46,7 @@ export function planOutdating(view: EnsembleView, member: ObservedMember): Ensem
   return { action: { kind: "outdateVolumes", sid }, reason, progress: "Healing" };
 }
 
-/** Closes the way back also while no volume is released, as in a pause. */
+/** Rules out a rollback even while no volume can be released, such as when paused. */
 export function findOutdating({ observed }: EnsembleView): EnsembleAction | null {
   const member = observed.members.find(isToOutdate);
   return member === undefined ? null : { kind: "outdateVolumes", sid: member.sid };

@@ -84,9 +84,9 @@ export function planVolumes(view: EnsembleView): EnsembleStep | null {
   if (sids.length === 0 && outgrown.length === 0) return null;
   const whose = `The volume of ${nameMembers(view, sids).toLowerCase()}`;
   const reason = !isMoving
-    ? `${whose} does not grow`
+    ? `${whose} cannot be expanded`
     : sids.length > 0
-      ? `${whose} is growing`
+      ? `${whose} is being expanded`
       : `New volumes of the ${outgrown.join(" and the ")} must be larger`;
   return { action: { kind: "wait" }, reason, progress: isMoving ? "ResizingVolumes" : "Waiting" };
 }

@@ -1,23 +1,23 @@
 /**
- * Moves the leadership away from a member that is about to stop. If the hand-over fails several
- * times in a row, the operator stops the member without it. A server that stops hands over by
- * itself, and in the worst case clients wait for an election.
+ * Moves the leadership away from a member that is about to stop. If the leadership transfer fails
+ * several times in a row, the operator stops the member without it. A server that stops transfers
+ * leadership by itself, and in the worst case clients wait for an election.
  */
 import type { EnsembleStep } from "./ensemble-action.ts";
 import type { ObservedMember } from "./ensemble-observed.ts";
 import { isDue, isImported, isHealthy, memberOf, type EnsembleView } from "./ensemble-view.ts";
 
-/** Failures in a row after which no hand-over is tried any more. */
+/** Failures in a row after which no leadership transfer is tried any more. */
 const FAILURES_MAX = 3;
 
-/** The reason and progress to report for a hand-over, and the members that may take over. */
+/** What to report for a leadership transfer, and the eligible successors. */
 export interface HandOver {
   readonly reason: string;
   readonly progress: EnsembleStep["progress"];
   readonly mayLead: (member: ObservedMember) => boolean;
 }
 
-/** Returns a hand-over if `sid` leads and another member can take over; otherwise null. */
+/** Returns a leadership transfer if `sid` leads and has a successor; otherwise null. */
 export function planHandOver(
   view: EnsembleView,
   sid: number,
@@ -28,7 +28,7 @@ export function planHandOver(
   const voters = (observed.committed?.voters ?? []).map((voter) => memberOf(observed, voter));
   const [successor] = voters
     .filter((member) => member.sid !== sid && isHealthy(view, member) && mayLead(member))
-    // ZooKeeper servers do not support hand-overs.
+    // ZooKeeper servers do not support leadership transfers.
     .filter((member) => !isImported(observed, member.sid))
     .sort(compareSuccessors);
   if (successor === undefined) return null;

@@ -1,7 +1,7 @@
 /**
  * Stops all members and keeps their volumes. The first member takes over the leadership, the others
  * stop, and the first member stops last. The recorded sizes stay as they are. Waking only restores
- * them, whatever the specification says by then.
+ * them, whatever the spec says by then.
  */
 import type { EnsembleStep } from "./ensemble-action.ts";
 import type { Component } from "./ensemble-observed.ts";
@@ -15,22 +15,22 @@ export function planHibernation(view: EnsembleView): EnsembleStep | null {
   if (!isToHibernate(view)) return null;
   const { firstSid } = observed.recorded;
   if (observed.members.some(isVolumeLeaving)) {
-    const reason = "A deleted volume would vanish with its pod";
+    const reason = "Stopping a pod whose claim was deleted would destroy its volume";
     const wait = { action: { kind: "wait" }, reason, progress: "Waiting" } as const;
     return planHealing(view) ?? wait;
   }
   const { members, observers } = observed.children.sizes;
   if (observers !== null && observers > 0) {
-    return resize("observers", observers, 0, "Observers stop for hibernation");
+    return resize("observers", observers, 0, "Stopping the observers for hibernation");
   }
   if (members !== null && members > 1) {
-    const reason = "The members stop for hibernation, the first member last";
+    const reason = "Stopping the members for hibernation, the first member last";
     const leaderSid = hasQuorum(view) ? view.leader?.sid : undefined;
     const handOver =
       leaderSid === undefined || leaderSid === firstSid
         ? null
         : planHandOver(view, leaderSid, {
-            reason: "The first member stops last and takes over",
+            reason: "The first member stops last, so it becomes the leader",
             progress: "Hibernating",
             mayLead: ({ sid }) => sid === firstSid,
           });
@@ -38,14 +38,14 @@ export function planHibernation(view: EnsembleView): EnsembleStep | null {
   }
   const others = observed.members.filter(({ sid, pod }) => sid !== firstSid && pod !== null);
   if (others.length > 0) {
-    const reason = "Waiting for the other members to end";
+    const reason = "Waiting for the other members to stop";
     return { action: { kind: "wait" }, reason, progress: "Hibernating" };
   }
   if (members === 1) {
     return resize("members", 1, 0, "The first member stops last");
   }
   if (observed.members.some(({ pod }) => pod !== null)) {
-    const reason = "Waiting for the last member to end";
+    const reason = "Waiting for the last member to stop";
     return { action: { kind: "wait" }, reason, progress: "Hibernating" };
   }
   const reason = "All members are stopped; their volumes are kept";

@@ -10,7 +10,7 @@ import type { EnsembleView } from "./ensemble-view.ts";
 export function describeHold({ observed }: EnsembleView): ConditionFact<"Degraded"> | null {
   const { fileProblems = [] } = observed;
   if (fileProblems.length === 0) return null;
-  const message = `Members could not start, so none is changed. ${fileProblems.join("; ")}`;
+  const message = `Changes are on hold, as members would fail to start. ${fileProblems.join("; ")}`;
   return { reason: "FilesUnusable", message };
 }
 

@@ -29,7 +29,7 @@ export function describeImport(view: EnsembleView): ImportFact | null {
   }
   const { committed } = observed;
   if (committed === null || !hasQuorum(view)) {
-    const message = `No quorum of the members and old ${servers} answers`;
+    const message = `Cannot reach a quorum of the members and old ${servers}`;
     return { reason: "NoQuorum", message };
   }
   const joining = missingMembers(view).filter((sid) => !isCommitted(committed, sid));

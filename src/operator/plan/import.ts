@@ -50,7 +50,7 @@ function planImport({ wanted, observed }: EnsembleView): EnsembleStep {
   }
   const { importable } = observed;
   if (importable?.kind !== "servers") {
-    return wait(importable?.message ?? "The servers to import have not been asked yet");
+    return wait(importable?.message ?? "The servers to import have not been checked yet");
   }
   const { servers } = importable;
   const firstSid = firstFreeSid(servers);
@@ -93,7 +93,7 @@ export function planImported(view: EnsembleView): EnsembleStep | null {
   const marking = planMarking(view, "Importing");
   if (marking !== null) return marking;
   const servers = nameServers(view.observed.recorded.imported);
-  const reason = `Old ${servers} can be stopped: the members serve alone`;
+  const reason = `Old ${servers} can be stopped: the members have taken over`;
   return { action: { kind: "recordRunning" }, reason, progress: "Importing" };
 }
 
@@ -113,7 +113,7 @@ export function planDeadServerRemoval(view: EnsembleView): EnsembleStep | null {
     (one) => memberOf(view.observed, one).report?.isSynced !== true && canLeave(view, one),
   );
   if (sid === undefined) return null;
-  return dismiss(sid, committed, `Old server ${sid} does not serve, and leaves first`);
+  return dismiss(sid, committed, `Old server ${sid} is not serving, so it is removed first`);
 }
 
 /** Lets members join the old servers, one more whenever the others have all data. */
@@ -127,7 +127,7 @@ export function planFollowing(view: EnsembleView): EnsembleStep | null {
   }
   const { sizes, firstSid } = observed.recorded;
   const behind = missingMembers(view).filter((sid) => sidsOf(sizes, firstSid).includes(sid));
-  if (behind.length > 0) return wait(`${nameMembers(view, behind)} must get all data`);
+  if (behind.length > 0) return wait(`${nameMembers(view, behind)} must catch up`);
   const small = COMPONENTS.find((component) => sizes[component] < wantedSize(wanted, component));
   return small === undefined ? null : grow(view, small);
 }
@@ -145,7 +145,7 @@ export function planTakeOver(view: EnsembleView): EnsembleStep | null {
     if (isOversized(view)) {
       return { action: { kind: "wait" }, reason: whyNotSmaller(view), progress: "Waiting" };
     }
-    const reason = "All members have all data; the old servers stay until takeOver is true";
+    const reason = "All members have caught up; the old servers stay until takeOver is true";
     return { action: { kind: "none" }, reason, progress: "AsWanted" };
   }
   const members = wantedSids(view);
@@ -161,7 +161,7 @@ export function planTakeOver(view: EnsembleView): EnsembleStep | null {
   const old = nameServers(observed.recorded.imported);
   return {
     action: { kind: "takeOver", joining, leaving, fromVersion },
-    reason: `All members have all data, and replace old ${old} as voters`,
+    reason: `All members have caught up, and replace old ${old} as voters`,
     progress: "Importing",
   };
 }
@@ -178,7 +178,7 @@ export function planWithdrawal(view: EnsembleView): EnsembleStep | null {
     if (observed.members.every((member) => hasNoVote(member, recorded.firstSid))) return null;
     // A quorum may serve again once missing pods are back.
     const step = planChildren(view) ?? planSizes(view) ?? planReplacement(view);
-    return step ?? wait("Members must leave the old ensemble first, but no quorum answers");
+    return step ?? wait("Members must leave the old ensemble first, but no quorum is reachable");
   }
   // No old server is left that counts on the members.
   if (importedMembers(view).length === 0) return null;

@@ -1,4 +1,4 @@
-/** Describes what fails together: lost nodes, and nodes or zones that the quorum depends on. */
+/** Describes failure domains: lost nodes, and nodes or zones that the quorum depends on. */
 import type { ConditionFact } from "../api/conditions.ts";
 import type { ObservedMember } from "./ensemble-observed.ts";
 import { memberOf, nameMembers, sidsOf, type EnsembleView } from "./ensemble-view.ts";
@@ -33,11 +33,11 @@ function describeOutlook(
     case "tooEarly":
       return `A member is replaced ${(wanted.replaceAfterMs ?? 0) / 1000} s after the loss`;
     case "noMajority":
-      return "A member is replaced only while a majority of the voters serves without it";
+      return "A member is replaced only while the other voters have a quorum";
     case "noFence":
       return (
-        "A pod of this version cannot be fenced: if the node is certainly off, delete the " +
-        "member's claims, and its pod by force"
+        "A pod of this version cannot be fenced: if you are sure that the node is down, delete " +
+        "the member's claims and force-delete its pod"
       );
     case "noRoom": {
       const where = wanted.allowsCrowding === true ? "" : " that no quorum would depend on";
@@ -57,13 +57,13 @@ export function describeTolerance(view: EnsembleView): ConditionFact<"FaultToler
   const sids = observed.committed?.voters ?? sidsOf({ ...sizes, observers: 0 }, firstSid);
   const voters = sids.map((sid) => memberOf(observed, sid));
   if (voters.length < VOTERS_MIN) {
-    return { reason: "TooFewVoters", message: "With fewer than three voters, each is needed" };
+    return { reason: "TooFewVoters", message: "Fewer than three voters tolerate no failure" };
   }
   const crowd = findCrowd(view, voters);
   if (crowd !== null) {
     const { kind, place, members } = crowd;
     const whom = namesOf(view, members);
-    const message = `The loss of ${kind} ${place} stops the service: it has ${whom}`;
+    const message = `Losing ${kind} ${place} would break the quorum: it hosts ${whom}`;
     return { reason: kind === "node" ? "MajorityOnNode" : "MajorityInZone", message };
   }
   const unplaced = voters.filter(({ node }) => node === undefined);

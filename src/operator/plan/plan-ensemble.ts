@@ -18,8 +18,8 @@
  * 6. A permanently lost quorum is given up, or data replaced by a backup, only with the user's
  *    consent to exactly that loss. All members have ended before one of them continues alone. A
  *    serving quorum gives up its data only when a majority has the backup on its volumes.
- * 7. While TLS, an authority or SASL changes, any two members can connect to each other.
- * 8. A pod is removed without its node's word only after the leader and a majority have fenced it.
+ * 7. While TLS, a CA or SASL changes, any two members can connect to each other.
+ * 8. A pod is force-deleted only after the leader and a majority have fenced it.
  * 9. No member is changed while it is known that members could not start again.
  * 10. Volumes that were copied from another `Ensemble` serve only under a new identity.
  * 11. A lost member is replaced only if a node has room for it. Its volume outlives its claim until
@@ -154,7 +154,7 @@ export function planEnsemble(wanted: EnsembleWanted, observed: EnsembleObserved)
   return probing === null ? next : { ...next, action: probing };
 }
 
-/** A restore that waits for members holds up no repair, but it is what the user waits for. */
+/** A restore that waits for members blocks no repair, but is reported in place of an idle step. */
 function withStaging(view: EnsembleView, idle: EnsembleStep): EnsembleStep {
   const reason = describeHold(view) === null ? describeStaging(view) : null;
   return reason === null ? idle : { action: { kind: "wait" }, reason, progress: "Restoring" };
@@ -178,7 +178,7 @@ function isIdle({ action }: EnsembleStep): boolean {
 
 const PAUSED: EnsembleStep = {
   action: { kind: "none" },
-  reason: "The ensemble is paused: the operator changes no member",
+  reason: "Reconciliation is paused: the operator does not change members",
   progress: "Paused",
 };
 
@@ -198,7 +198,7 @@ function planPhase(view: EnsembleView): EnsembleStep {
 /** Returns what to wait for when no part has a step, or that everything is as wanted. */
 function planRest(view: EnsembleView): EnsembleStep {
   if (view.observed.committed === null) {
-    const reason = "No quorum serves, and the operator cannot restore it";
+    const reason = "The ensemble has no quorum, and the operator cannot restore it";
     return { action: { kind: "wait" }, reason, progress: "Waiting" };
   }
   const unhealthy = membersToBe(view).filter((member) => !isHealthy(view, member));

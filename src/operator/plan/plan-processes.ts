@@ -46,7 +46,7 @@ function planRun({ processes, hasServed }: ObservedProcesses, nowMs: number): Pr
   const hopeless = wanted.find(({ failures }) => failures >= START_FAILURES_MAX);
   if (!hasServed && hopeless !== undefined) {
     const { sid, failures } = hopeless;
-    return { kind: "giveUp", reason: `Member ${sid} ended ${failures} times` };
+    return { kind: "giveUp", reason: `Member ${sid} exited ${failures} times` };
   }
   const waking: number[] = [];
   for (const process of wanted.filter(({ state }) => state === "stopped")) {

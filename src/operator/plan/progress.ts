@@ -1,7 +1,7 @@
 /**
  * Measures whether an ensemble gets closer to what is wanted. The number of steps is no measure,
  * because a pod that keeps failing causes many. What counts is the lowest number of differences
- * since the specification changed. So members that fail and recover do not restart the clock. The
+ * since the spec changed. So members that fail and recover do not restart the clock. The
  * status records when that number was reached, so it does not matter which operator looks.
  */
 import type { EnsembleStep } from "./ensemble-action.ts";
@@ -20,9 +20,9 @@ import type { EnsembleWanted } from "./ensemble-wanted.ts";
 import { outdatedMembers } from "./roll.ts";
 import { saslStepsLeft } from "./sasl-steps.ts";
 
-/** The progress of an ensemble towards its specification. */
+/** The progress of an ensemble towards its spec. */
 export interface Progress {
-  /** The lowest number of differences from the specification so far. */
+  /** The lowest number of differences from the spec so far. */
   readonly remaining: number;
   /** When that number was reached (RFC 3339). */
   readonly since: string;

@@ -1,6 +1,6 @@
 /**
- * Evens out the clients after a roll, if the specification asks for it. Members report when they
- * started and when they last shed clients, so the planner needs no memory.
+ * Rebalances clients after a rolling restart, if the spec asks for it. Members report when they
+ * started and when they last shed clients, so the planner needs no state.
  */
 import { planShedding } from "../../health/index.ts";
 import type { EnsembleStep } from "./ensemble-action.ts";

@@ -1,13 +1,11 @@
 /**
- * Continues with the data of one member when the quorum is permanently lost. Only the user can
- * accept the possible loss. The operator checks the user's consent against everything that it can
- * find out. What it cannot find out counts against the recovery.
+ * Recovers from permanent quorum loss, using one member's data. Only the user can accept the
+ * possible data loss. The operator verifies that consent, and refuses if it cannot.
  *
- * The order of the steps makes sure that there are never two ensembles of one name. First, the
- * operator records which member continues, and the new identity. Then all pods end. Then they are
- * recreated with the order to apply the recovery. The survivor gives its volume the new identity
- * and is the only voter. Every other volume starts empty, whenever it comes back, and its member
- * joins as a new one.
+ * The order of the steps prevents a split brain. First, the operator records the survivor and the
+ * new identity. Then all pods stop, and are recreated with the recovery instructions. The survivor
+ * gives its volume the new identity and is the only voter. Every other volume starts empty,
+ * whenever it comes back, and its member joins as a new one.
  */
 import { isMajority } from "../../base/index.ts";
 import { formatHex } from "../../wire/index.ts";
@@ -59,7 +57,7 @@ export function planStop({ observed }: EnsembleView): EnsembleStep | null {
   if (recorded.recovery?.staged !== undefined) return null;
   const progress = progressOf(recorded);
   const isStopped = children.sizes.members === 0 && children.sizes.observers === 0;
-  const next = isCopying(recorded) ? "the copy starts" : "one of them continues alone";
+  const next = isCopying(recorded) ? "the copy starts" : "one restarts as the only voter";
   const stop: EnsembleStep = {
     action: { kind: "applyChildren", sizes: { members: 0, observers: 0 }, isFounding: false },
     reason: `All members must stop before ${next}`,
@@ -86,7 +84,7 @@ export function planSurvivor({ observed }: EnsembleView): EnsembleStep {
   const { survivor = "none", staged } = recorded.recovery ?? {};
   const awaited = isCopying(recorded)
     ? "a quorum of the copied volumes"
-    : `member ${survivor} to serve alone`;
+    : `member ${survivor} to start as the only voter`;
   const reason =
     staged === undefined ? `Waiting for ${awaited}` : describeSwitch(observed, staged.voters);
   return { action: { kind: "wait" }, reason, progress: progressOf(recorded) };
@@ -98,8 +96,11 @@ function describeSwitch(observed: EnsembleView["observed"], voters: readonly num
     return ensembleUid === observed.recorded.ensembleUid && diskProblem === "incomplete";
   });
   if (isMajority(voters.length - empty.length, voters.length))
-    return "The members switch to the data of the archive";
-  return `${nameIds(empty)} lost or lacked the data of the archive: create another EnsembleRestore`;
+    return "The members are switching to the restored data";
+  return (
+    `The restored data is missing on ${nameIds(empty).toLowerCase()}: create another ` +
+    "EnsembleRestore"
+  );
 }
 
 /** Records that the survivor serves. Its volume is marked with the new identity first. */
@@ -111,8 +112,8 @@ export function planRecovered(view: EnsembleView): EnsembleStep | null {
   if (marking !== null) return marking;
   const reason =
     recovery?.staged === undefined && !isCopy(recovery)
-      ? `Member ${recovery?.survivor ?? "none"} serves, and the others join it one by one`
-      : `A quorum serves the data of the ${isCopy(recovery) ? "copied volumes" : "archive"}`;
+      ? `Member ${recovery?.survivor ?? "none"} is serving, and the others join it one by one`
+      : `A quorum is serving the ${isCopy(recovery) ? "copied" : "restored"} data`;
   return { action: { kind: "recordRunning" }, reason, progress: progressOf(recorded) };
 }
 
@@ -154,7 +155,7 @@ function whyIneligible(
     return { reason: "SurvivorUnfit", message: `${nameIds([survivor])} ${why}` };
   };
   if (!recordedVoters(observed.recorded).includes(survivor)) return unfit("is not a voting member");
-  if (pod?.state !== "running" || report === null) return unfit("does not run or does not answer");
+  if (pod?.state !== "running" || report === null) return unfit("is down or unreachable");
   if (isGivenUp(member) || report.ensembleUid !== observed.recorded.ensembleUid) {
     return unfit("has no complete data of this ensemble");
   }
@@ -178,18 +179,18 @@ function findOthers(
   if (silent.length > 0) {
     const claims = silent.flatMap((sid) => memberOf(observed, sid).claims.map(({ name }) => name));
     const message =
-      `${nameIds(silent)} may still have a volume but does not answer: bring it back, ` +
+      `${nameIds(silent)} may still have a volume but cannot be reached: bring it back, ` +
       `or delete the claim if the volume is lost permanently (${claims.join(", ")})`;
     return { reason: "MembersSilent", message };
   }
   const better = others.find(({ report }) => (report?.zxid ?? 0n) > zxid);
   if (better?.report) {
     const message =
-      `${nameIds([better.sid])} has ${formatHex(better.report.zxid)}, which is more than ` +
+      `${nameIds([better.sid])} has ${formatHex(better.report.zxid)}, which is newer than ` +
       `${formatHex(zxid)} of member ${survivor}`;
     return { reason: "SurvivorBehind", message };
   }
-  // A volume that has rested since its member left knows a membership that can never return.
+  // The volume of a member that left earlier has an obsolete membership, which does not count.
   const versionOf = ({ report }: ObservedMember): bigint => report?.configVersion ?? 0n;
   const newest = able.filter((one) => able.every((other) => versionOf(other) <= versionOf(one)));
   for (const { report } of newest) {
@@ -240,7 +241,7 @@ function describeLoss(recovery: RecordedRecovery): string {
   );
   const last = known.length === 0 ? "" : ` (last known: ${known.join(", ")})`;
   return (
-    `Member ${survivor} continues alone from ${formatHex(zxid)}. Later data of the others may ` +
+    `Recovery from member ${survivor} at ${formatHex(zxid)}. Later writes on other members may ` +
     `be lost${last}`
   );
 }

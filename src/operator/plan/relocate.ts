@@ -1,11 +1,11 @@
 /**
  * Gives a member a new pod and a new volume, which the scheduler can place anywhere: because its
- * node is lost, or because the user asks for it. The member keeps its id and its place in the
- * membership. It votes again when it has all data.
+ * node is lost, or on request. The member keeps its id and its place in the membership. It votes
+ * again when it has caught up.
  *
- * A node that is lost may only be cut off, and run the old pod with the old volume. So the order
- * is: find room, keep the volumes, fence the pod, delete the claims, and only then remove the pod
- * without its node's word.
+ * A lost node may only be partitioned, and still run the old pod with the old volume. So the order
+ * is: find capacity, retain the volumes, fence the pod, delete the claims, and only then
+ * force-delete the pod.
  */
 import { isMajority } from "../../base/index.ts";
 import type { EnsembleStep } from "./ensemble-action.ts";
@@ -103,7 +103,7 @@ export function findProbing(view: EnsembleView): Probing | null {
   return unasked?.[1] ?? null;
 }
 
-/** True if a member will take room that a probe may have found too. */
+/** True if a member is about to use capacity that a probe may have found too. */
 function isAnyOnItsWay(view: EnsembleView): boolean {
   return membersToBe(view).some((member) =>
     isStranded(view, member)
@@ -141,12 +141,12 @@ export function findBlocker(view: EnsembleView, member: Placed): Blocker | null 
 function planRescue(view: EnsembleView, member: Placed): EnsembleStep | null {
   const { sid, pod, node, claims } = member;
   const name = nameMembers(view, [sid]);
-  const reason = `${name} is replaced, because its node ${node.name} is lost`;
+  const reason = `${name} is being replaced, because its node ${node.name} is lost`;
   const blocker = findBlocker(view, member);
   if (member === view.leader) {
-    // Only the kubelet is gone. Once the pod is evicted, it cannot be asked to hand over.
+    // Only the kubelet is gone. Once the pod is evicted, it cannot be asked to transfer leadership.
     if (blocker === "notAsked") return null;
-    const why = `${name} leads on the lost node ${node.name}, so another member takes over`;
+    const why = `${name} is the leader, and its node ${node.name} is lost`;
     return planHandOver(view, sid, { reason: why, progress: "Healing", mayLead: () => true });
   }
   // The node is back, and its kubelet ends the pod.
@@ -177,7 +177,7 @@ function planMove(view: EnsembleView, member: ObservedMember): EnsembleStep | nu
   const leaving = view.observed.members.filter(isVolumeLeaving).map((one) => one.sid);
   const others = [...awaitedVoters(view), ...endingMembers(view), ...leaving];
   if (others.some((other) => other !== sid) || !isDataElsewhere(view, sid)) return null;
-  const reason = `${nameMembers(view, [sid])} is asked to move`;
+  const reason = `${nameMembers(view, [sid])} is being moved on request`;
   const keeping = isStaying(view, member) ? planKeeping(member, claim, reason) : null;
   return keeping ?? deleteClaim(sid, claim, reason);
 }

@@ -1,5 +1,5 @@
 /**
- * Replaces all data of an ensemble with an archived moment, or begins a new ensemble with one
+ * Restores an ensemble to a point in time, or bootstraps a new ensemble from one
  * (decision 0018).
  *
  * The voters first stage the data on their volumes, while they serve. Until a majority has it, the
@@ -39,7 +39,7 @@ export function planRestore(view: EnsembleView): EnsembleStep | null {
   if (!canStage(view, voters)) return beginAlone(view, restore);
   const { source, checksum } = restore;
   if (staging?.source !== source || staging.checksum !== checksum) {
-    const reason = "The members get the data of an archive, and serve meanwhile";
+    const reason = "The members keep serving while they download the restored data";
     return {
       action: { kind: "recordStaging", offer: { source, checksum } },
       reason,
@@ -55,11 +55,11 @@ export function describeStaging(view: EnsembleView): string | null {
   if ((view.observed.recorded.staging ?? null) === null) return null;
   const awaited = awaitedVoters(view, votersOf(view));
   const sids = awaited.map(({ sid }) => sid);
-  const waiting = `${nameMembers(view, sids)} must get the data of the archive before the switch`;
+  const waiting = `${nameMembers(view, sids)} must download the restored data before the switch`;
   const [problem] = awaited.flatMap((member) => {
     const { sid, report } = member;
     const name = nameMembers(view, [sid]);
-    if (report === null) return [`${name} does not answer`];
+    if (report === null) return [`${name} is unreachable`];
     if (report.staged === undefined) return [`${name} must be upgraded first`];
     if (!hasTriedSettings(member)) return [`${name} must run with the newest settings first`];
     return report.staged?.problem ? [`${name}: ${report.staged.problem}`] : [];
@@ -176,7 +176,7 @@ export function planRestoredBeginning(view: EnsembleView): EnsembleStep | null {
   const { restore = null, replicas, isHibernated } = view.wanted;
   if (restore === null || isHibernated) return null;
   if (restore === "awaited") {
-    const reason = "Waiting for the data of the backup: see the EnsembleRestore of this ensemble";
+    const reason = "Waiting for the backup data: see this ensemble's EnsembleRestore";
     return { action: { kind: "wait" }, reason, progress: "Restoring" };
   }
   if (restore.ensembleUid !== null) return null;
@@ -192,7 +192,7 @@ function planOtherSource(view: EnsembleView): EnsembleStep | null {
   return replaceData(recoveryOf(view, restore, 1));
 }
 
-/** Replaces a pod that cannot take part in a switch, if the specification has changed since. */
+/** Replaces a pod that cannot take part in a switch, if the spec has changed since. */
 export function planFailedPod(view: EnsembleView): EnsembleStep | null {
   const { children, members } = view.observed;
   for (const { sid, pod } of children.isSettled ? members : []) {
@@ -202,7 +202,7 @@ export function planFailedPod(view: EnsembleView): EnsembleStep | null {
     const action = { kind: "deletePod", sid, uid: pod.uid, reason: "OutOfDateAndUnready" } as const;
     return {
       action,
-      reason: `${nameMembers(view, [sid])} is out of date and fails`,
+      reason: `${nameMembers(view, [sid])} is out of date and failing`,
       progress: "Restoring",
     };
   }
@@ -211,5 +211,5 @@ export function planFailedPod(view: EnsembleView): EnsembleStep | null {
 
 /** Describes the data that the members get. */
 export function describeRestore({ zxid }: Pick<RecordedRecovery, "zxid">): string {
-  return `All members get the data of an archive up to ${formatHex(zxid)}`;
+  return `All members are restored from an archive to ${formatHex(zxid)}`;
 }

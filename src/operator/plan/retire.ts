@@ -1,6 +1,6 @@
 /**
  * Deletes volumes: those of members that have left, or all of them with the ensemble. It does so
- * only if the specification asks for it and no pod uses them, one volume at a time.
+ * only if the spec asks for it and no pod uses them, one volume at a time.
  */
 import type { EnsembleStep } from "./ensemble-action.ts";
 import type { Component, ObservedMember } from "./ensemble-observed.ts";

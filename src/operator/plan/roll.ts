@@ -1,11 +1,11 @@
 /**
- * Replaces pods that differ from the specification, one at a time. Pods that do not serve go first,
- * then observers and followers, and the leader last, after a hand-over. The current roles count,
- * not those at the start of the roll.
+ * Replaces pods that differ from the spec, one at a time. Pods that do not serve go first,
+ * then observers and followers, and the leader last, after a leadership transfer. The current roles
+ * count, not those at the start of the rolling restart.
  *
  * A pod that serves is replaced only while all others are healthy, so a bad image stops at the
  * first pod that gets it. A pod that does not serve blocks nothing and is replaced first, so a
- * stuck roll continues when the specification is fixed.
+ * stuck rolling restart continues when the spec is fixed.
  */
 import type { DeletionReason, EnsembleStep } from "./ensemble-action.ts";
 import type { ObservedMember, ObservedPod } from "./ensemble-observed.ts";
@@ -47,7 +47,7 @@ export function planReplacement(view: EnsembleView): EnsembleStep | null {
   if (!view.observed.children.isSettled || endingMembers(view).length > 0) return null;
   const idle = outdatedMembers(view).find((member) => isIdle(view, member));
   if (idle === undefined) return null;
-  const reason = `${describeFlaw(view, idle)} and does not serve`;
+  const reason = `${describeFlaw(view, idle)} and is not serving`;
   return deletePod(idle, isOutOfDate(idle) ? "OutOfDateAndUnready" : "VolumeGrown", reason);
 }
 
@@ -64,7 +64,7 @@ function isIdle(view: EnsembleView, candidate: Candidate): boolean {
   return committed === null && (pod.state === "pending" || pod.trouble !== null || report !== null);
 }
 
-/** The next step of a roll; null if every pod is as wanted. */
+/** The next step of a rolling restart; null if every pod is as wanted. */
 export function planRoll(view: EnsembleView): EnsembleStep | null {
   const outdated = outdatedMembers(view);
   if (outdated.length === 0) return null;
@@ -81,13 +81,13 @@ export function planRoll(view: EnsembleView): EnsembleStep | null {
   }
   if (!isVolumeSpared(view, candidate)) {
     return wait(
-      `The volume of ${nameMembers(view, [candidate.sid]).toLowerCase()} would vanish with its pod`,
+      `Restarting ${nameMembers(view, [candidate.sid]).toLowerCase()} would destroy its volume`,
     );
   }
   const reason = describeFlaw(view, candidate);
   if (candidate.sid === leaderSid) {
     const handOver = planHandOver(view, candidate.sid, {
-      reason: `${reason} and leads, so another member takes over first`,
+      reason: `${reason}, so it transfers leadership first`,
       progress: "Rolling",
       mayLead: () => true,
     });
@@ -99,13 +99,13 @@ export function planRoll(view: EnsembleView): EnsembleStep | null {
 function describeFlaw(view: EnsembleView, candidate: Candidate): string {
   const name = nameMembers(view, [candidate.sid]);
   if (isOutOfDate(candidate)) return `${name} is out of date`;
-  return `${name} must mount its larger volume again`;
+  return `${name} must remount its expanded volume`;
 }
 
 function describeObstacle(view: EnsembleView): string | null {
   const { children, committed } = view.observed;
   if (!children.isSettled) return "The StatefulSet controller has not processed the latest change";
-  if (committed === null) return "Without a quorum, the operator replaces no pod that may serve";
+  if (committed === null) return "Without a quorum, pods that may be serving are not restarted";
   const ending = endingMembers(view);
   if (ending.length > 0)
     return `Waiting for the pod of ${nameMembers(view, ending).toLowerCase()} to stop`;

@@ -1,6 +1,6 @@
 /**
- * Finds out where a voter may go. Only the scheduler knows whether a node has room, so a probe asks
- * it: a pod with the member's image, resources and placement, which ends at once.
+ * Finds out where a voter can be placed. Only the scheduler knows whether a node has capacity, so a
+ * probe tests it: a pod with the member's image, resources and placement, which exits at once.
  */
 import { isMajority } from "../../base/index.ts";
 import type { EnsembleAction } from "./ensemble-action.ts";
@@ -9,7 +9,7 @@ import { memberOf, type EnsembleView } from "./ensemble-view.ts";
 
 export type Probing = Extract<EnsembleAction, { readonly kind: "placeProbe" }>;
 
-/** A node or a zone without which no quorum is left. */
+/** A node or a zone that is a single point of failure for the quorum. */
 export interface Crowd {
   readonly kind: "node" | "zone";
   readonly place: string;
@@ -29,7 +29,7 @@ export function findCrowd(
   return voters.length < VOTERS_MIN ? null : crowd;
 }
 
-/** Returns the places of these members without which fewer than a majority of `all` are left. */
+/** Returns the nodes or zones whose loss would leave fewer than a majority of `all` voters. */
 function findCrowds(
   members: readonly ObservedMember[],
   kind: Crowd["kind"],
@@ -51,7 +51,7 @@ export function votersOf({ observed }: EnsembleView): ObservedMember[] {
 /**
  * Returns the probe for a member that leaves its node.
  *
- * @param left - the crowd that the move is to end; null if the node is lost.
+ * @param left - the single point of failure that the move removes; null if the node is lost.
  */
 export function probingFor(
   view: EnsembleView,

@@ -1,14 +1,14 @@
 /**
  * Turns SASL between the members on and off. Only members in neighbouring steps can connect to each
- * other (docs/security/kerberos.md), so each step is a roll of its own. The step is recorded,
- * and the children follow the record.
+ * other (docs/security/kerberos.md), so each step is a rolling restart of its own. The step is
+ * recorded, and the children follow the record.
  */
 import { securing } from "./certificates.ts";
 import type { EnsembleStep } from "./ensemble-action.ts";
 import type { ObservedMember } from "./ensemble-observed.ts";
 import { isDue, isHealthy, membersToBe, nameMembers, type EnsembleView } from "./ensemble-view.ts";
 
-/** Returns the steps that are left: above 0 on the way to SASL, below 0 on the way back. */
+/** Returns the remaining steps: positive when enabling SASL, negative when disabling it. */
 export function saslStepsLeft({ wanted, observed }: EnsembleView): number {
   return (wanted.saslStep ?? 0) - (observed.recorded.saslStep ?? 0);
 }
@@ -22,10 +22,10 @@ export function planSaslBeginning(view: EnsembleView): EnsembleStep | null {
   // Pods of a former object may still run. Their latest step is a neighbour of all that they have.
   const steps = members.flatMap(({ report }) => (report === null ? [] : (report.saslStep ?? 0)));
   const step = isAtRest || steps.length === 0 ? (view.wanted.saslStep ?? 0) : Math.max(...steps);
-  return step === (recorded.saslStep ?? 0) ? null : record(step, "The members start");
+  return step === (recorded.saslStep ?? 0) ? null : record(step, "The members are starting");
 }
 
-/** The first step cuts nobody off, so it shares its roll with the new files and settings. */
+/** The first step disconnects nobody, so it shares a restart with the new files and settings. */
 export function planFirstSaslStep(view: EnsembleView): EnsembleStep | null {
   const isDueNow = (view.observed.recorded.saslStep ?? 0) === 0 && saslStepsLeft(view) > 0;
   return isDueNow ? record(1, "SASL between the members is being turned on") : null;
@@ -44,7 +44,7 @@ export function planSaslStep(view: EnsembleView): EnsembleStep | null {
       : members.filter((member) => mayBeBeyond(view, member, now));
   if (behind.length > 0) {
     const sids = behind.map(({ sid }) => sid);
-    const what = `must serve in step ${now} of SASL between the members`;
+    const what = `must reach step ${now} of the quorum SASL rollout`;
     return securing({ kind: "wait" }, `${nameMembers(view, sids)} ${what}`);
   }
   return record(now + Math.sign(left), reason);
@@ -56,8 +56,8 @@ function servesIn(view: EnsembleView, member: ObservedMember, step: number): boo
 }
 
 /**
- * The way back waits only for members that would be cut off by it. So a step that fails, for
- * example because no KDC answers, can be taken back.
+ * A rollback waits only for members that it would disconnect. So a step that fails, for example
+ * because the KDC is unreachable, can be reverted.
  */
 function mayBeBeyond(view: EnsembleView, member: ObservedMember, step: number): boolean {
   const { pod, report } = member;

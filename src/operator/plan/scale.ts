@@ -34,7 +34,7 @@ export function isOversized({ wanted, observed }: EnsembleView): boolean {
   return COMPONENTS.some((component) => sizes[component] > wantedSize(wanted, component));
 }
 
-/** Returns the number of pods that the specification wants in a set. */
+/** Returns the number of pods that the spec wants in a set. */
 export function wantedSize(wanted: EnsembleWanted, component: Component): number {
   return component === "members" ? wanted.replicas : wanted.observers;
 }
@@ -50,14 +50,14 @@ export function planSizeCorrection({ observed }: EnsembleView): EnsembleStep | n
   };
   const { members, observers } = recorded.sizes;
   if (sizes.members === members && sizes.observers === observers) return null;
-  const reason = "A member has no recorded pod";
+  const reason = "A member is not counted in status.sizes";
   return { action: { kind: "recordSizes", sizes }, reason, progress: "Scaling" };
 }
 
 /**
  * Returns the next step of shrinking. A member without a place in the membership can go at any
  * time. A member that does not serve can go as soon as all remaining voters are healthy. A member
- * that serves waits for the end of a roll.
+ * that serves waits for the end of a rolling restart.
  */
 export function planShrinking(view: EnsembleView): EnsembleStep | null {
   const { committed } = view.observed;
@@ -98,7 +98,7 @@ function dismiss(view: EnsembleView, sid: number, { version }: Membership): Ense
   const lastStaying = lastSid("members", view.wanted.replicas, firstSid);
   const reason = `${nameMembers(view, [sid])} must leave the ensemble`;
   const handOver = planHandOver(view, sid, {
-    reason: `${reason} and leads, so another member takes over first`,
+    reason: `${reason}, so it transfers leadership first`,
     progress: "Scaling",
     mayLead: (successor) => successor.sid >= firstSid && successor.sid <= lastStaying,
   });
@@ -172,9 +172,7 @@ export function whyNotJoining(view: EnsembleView, sid: number): string | null {
   const member = memberOf(view.observed, sid);
   const name = nameMembers(view, [sid]);
   if (isVolumeLeaving(member)) return `${name} needs a new volume before it joins the ensemble`;
-  return isCaughtUp(view, member)
-    ? null
-    : `${name} must have all data before it joins the ensemble`;
+  return isCaughtUp(view, member) ? null : `${name} must catch up before it joins the ensemble`;
 }
 
 function admit(view: EnsembleView, sid: number, { version }: Membership): EnsembleStep {
@@ -183,7 +181,7 @@ function admit(view: EnsembleView, sid: number, { version }: Membership): Ensemb
   if (reason !== null) return { action: { kind: "wait" }, reason, progress: "Scaling" };
   const role = roleOf(sid);
   const action = { kind: "addMember", sid, role, fromVersion: version } as const;
-  return { action, reason: `${name} has all data and joins the ensemble`, progress: "Scaling" };
+  return { action, reason: `${name} has caught up and joins the ensemble`, progress: "Scaling" };
 }
 
 /** Returns the role of the member with an id. */
@@ -201,7 +199,7 @@ export function grow(view: EnsembleView, component: Component): EnsembleStep {
     former.pod !== null || former.claims.some(({ state }) => state === "terminating");
   if (isLeaving) {
     const name = nameMembers(view, [sid]).toLowerCase();
-    const reason = `The former pod of ${name} must be gone first`;
+    const reason = `Waiting for the old pod of ${name} to be deleted`;
     return { action: { kind: "wait" }, reason, progress: "Scaling" };
   }
   const action = { kind: "recordSizes", sizes: resize(sizes, component, 1) } as const;

@@ -24,6 +24,6 @@ export function planSpread(view: EnsembleView, idle: EnsembleStep): EnsembleStep
   const { sid } = member;
   const reason =
     `The quorum depends on ${crowd.kind} ${crowd.place}, and ` +
-    `${nameMembers(view, [sid]).toLowerCase()} has room elsewhere`;
+    `${nameMembers(view, [sid]).toLowerCase()} can be scheduled elsewhere`;
   return { action: { kind: "requestMove", sid }, reason, progress: "Healing" };
 }

@@ -2,13 +2,13 @@
 import type { TlsStage } from "../api/tls-schema.ts";
 import type { TlsUse } from "../desired/tls.ts";
 
-/** The time in which a certificate is valid, by the time of day. */
+/** A certificate's validity period, in wall-clock time. */
 export interface Lifetime {
   readonly startsMs: number;
   readonly endsMs: number;
 }
 
-/** The certificate that a member shows, and the authorities that it trusts. */
+/** The certificate that a member shows, and the CAs that it trusts. */
 export interface Fingerprints {
   readonly certificate: string;
   readonly trusted: readonly string[];
@@ -25,12 +25,12 @@ export interface ReportedTls {
 /** The stores of one use in the members' Secret, compared with their source. */
 export interface ObservedStores extends Fingerprints, Lifetime {
   readonly use: TlsUse;
-  /** When an authority was last added, or took over from another. */
+  /** When a CA was last added, or took over from another. */
   readonly changedMs: number;
   /** True if the source would give the same certificate, or only a younger one of its own. */
   readonly isCurrent: boolean;
   readonly source: {
-    /** True if it is the ensemble's own authority. */
+    /** True if it is the ensemble's own CA. */
     readonly isOwn: boolean;
     /** True if the certificate in the members' Secret came from another Secret. */
     readonly isNew: boolean;
@@ -48,6 +48,6 @@ export interface ObservedCertificates {
   /** True if a problem keeps the operator from writing its own Secrets. */
   readonly isBlocked: boolean;
   readonly authority: "unused" | "missing" | (Lifetime & { readonly generation: number });
-  /** The stores whose sources are usable; null if the members' Secret is missing or damaged. */
+  /** The stores whose sources are usable; null if the members' Secret is missing or corrupt. */
   readonly stores: readonly ObservedStores[] | null;
 }

@@ -17,7 +17,7 @@ export function planTlsBeginning(view: EnsembleView): EnsembleStep | null {
   const { tls: wanted } = view.wanted;
   if (wanted === undefined) return null;
   const first = { ...wanted.clients, ...firstStage(view, wanted) };
-  if (!isSame(first, view.observed.recorded.tls)) return record(first, "The ensemble begins");
+  if (!isSame(first, view.observed.recorded.tls)) return record(first, "The ensemble is new");
   const { stores = null } = view.observed.certificates ?? {};
   if (first.stage === "Off" || stores !== null) return null;
   return planCertificates(view) ?? waitForSecrets(view);
@@ -63,7 +63,8 @@ export function planTlsStage(view: EnsembleView): EnsembleStep | null {
 function move(view: EnsembleView, now: TlsStatus, direction: 1 | -1): EnsembleStep {
   const stage = TLS_STAGES[TLS_STAGES.indexOf(now.stage) + direction] ?? now.stage;
   const step = record({ ...now, stage }, `TLS is being turned ${direction > 0 ? "on" : "off"}`);
-  // No member dials with TLS before all pods have certificates. So a stuck roll can be taken back.
+  // No member dials with TLS before all pods have certificates. So a stuck rolling restart can be
+  // reverted.
   const isUnfinished = view.observed.members.some(({ pod }) => pod?.hasCertificates === false);
   return stage === "Off" && isUnfinished ? step : (waitForStage(view, now.stage) ?? step);
 }
@@ -74,10 +75,10 @@ function waitForStage(view: EnsembleView, stage: TlsStage): EnsembleStep | null 
     const isThere = member.report?.tls?.stage === stage && !isDue(member);
     return !(isCurrent && isSettled && isThere && isHealthy(view, member));
   });
-  return behind.length === 0 ? null : waitFor(view, behind, `serve in the TLS stage ${stage}`);
+  return behind.length === 0 ? null : waitFor(view, behind, `reach the TLS stage ${stage}`);
 }
 
-/** Replaces the links from before TLS. A hand-over does that, and clients stay connected. */
+/** Replaces plaintext links by a leadership transfer, which keeps clients connected. */
 function planPlainLinks(view: EnsembleView): EnsembleStep | null {
   const { leader, observed } = view;
   const plain = observed.members.filter(({ report }) => {
@@ -87,20 +88,20 @@ function planPlainLinks(view: EnsembleView): EnsembleStep | null {
   if (plain.length === 0) return null;
   const waiting = waitForStage(view, "Required");
   if (waiting !== null || leader === null) return waiting;
-  const reason = "Links without TLS are still open";
+  const reason = "Plaintext connections between members are still open";
   const handOver = planHandOver(view, leader.sid, {
     reason,
     progress: "Securing",
     mayLead: () => plain.includes(leader),
   });
   if (handOver !== null) return handOver;
-  // A single voter cannot hand over.
+  // A single voter cannot transfer leadership.
   const { sid, pod } = plain.find((member) => componentOf(member.sid) === "observers") ?? {};
-  if (sid === undefined || !pod) return waitFor(view, plain, "restart to end links without TLS");
+  if (sid === undefined || !pod) return waitFor(view, plain, "restart to close plaintext links");
   return securing({ kind: "deletePod", sid, uid: pod.uid, reason: "OutOfDate" }, reason);
 }
 
-/** True if the members' Secret has certificates from the sources that the specification names. */
+/** True if the members' Secret has certificates from the sources that the spec names. */
 function hasWantedCertificates({ observed: { certificates } }: EnsembleView): boolean {
   if (certificates?.problems.length !== 0) return false;
   return certificates.stores?.every(({ source }) => !source.isNew) ?? false;

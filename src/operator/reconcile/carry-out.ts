@@ -38,7 +38,7 @@ export interface CarryOutOptions {
   readonly applied: AppliedChildren;
   readonly refusals: GrowthRefusals;
   readonly keptVolumes: KeptVolumes;
-  /** The time of day. */
+  /** The wall-clock time. */
   readonly wallMs: number;
 }
 

@@ -1,7 +1,8 @@
 /**
- * Releases an ensemble whose namespace is being deleted. An operator with rights in some namespaces
- * only loses them there meanwhile, because roles are deleted with everything else, in any order. It
- * may then still read and change ensembles. Pods and volumes are deleted with the namespace.
+ * Releases an ensemble whose namespace is being deleted. An operator with permissions in some
+ * namespaces only loses them there meanwhile, because roles are deleted with everything else, in
+ * any order. It may then still read and change ensembles. Pods and volumes are deleted with the
+ * namespace.
  */
 import { KubeError } from "../../kube/index.ts";
 import type { KubeClient, KubeObject, ResourceType } from "../../kube/index.ts";
@@ -26,7 +27,7 @@ export async function releaseWithNamespace(
   try {
     const { metadata } = await client.get(NAMESPACE, { name: namespace });
     if (metadata["deletionTimestamp"] === undefined) return false;
-    // The watches ended with the rights, so the cache may be old.
+    // The watches ended with the permissions, so the cache may be old.
     const object = await client.get(ENSEMBLE, { namespace, name });
     if (hasFinalizer(object)) await removeFinalizer(client, object);
     return true;

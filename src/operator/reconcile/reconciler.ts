@@ -74,13 +74,13 @@ export interface ReconcilerOptions {
   readonly events: EventRecorder;
   readonly timers: Timers;
   readonly logger: Logger;
-  /** The image of members, unless the specification names one. */
+  /** The image of members, unless the spec names one. */
   readonly defaultImage: string;
   /** The DNS domain of the cluster. @default unknown */
   readonly clusterDomain?: string | null;
   /** Creates a new identity for an ensemble. */
   readonly makeUid: () => string;
-  /** The namespaces to manage, with rights in each; empty for the whole cluster. */
+  /** The namespaces to manage, with permissions in each; empty for the whole cluster. */
   readonly namespaces: readonly string[];
   /** The lease for leader election, as `namespace/name`; null if there is no election. */
   readonly lease: string | null;
@@ -132,7 +132,7 @@ export class Reconciler {
         await this.#statuses.noteFailure(newestOf(cached, memory), memory);
         throw error;
       }
-      this.#logger.debug("Something has changed meanwhile", { ensemble: key, error });
+      this.#logger.debug("Conflicting change; retrying", { ensemble: key, error });
       return { requeueAfterMs: AFTER_CONFLICT_MS };
     }
   }
@@ -369,8 +369,8 @@ export class Reconciler {
   }
 
   /**
-   * Whether the operator may have lost its rights because the namespace is being deleted. An
-   * operator for the whole cluster keeps its rights.
+   * Whether the operator may have lost its permissions because the namespace is being deleted. An
+   * operator for the whole cluster keeps its permissions.
    */
   #mayHaveLostRole(error: unknown): boolean {
     const isForbidden = error instanceof KubeError && error.code === "FORBIDDEN";
@@ -379,7 +379,7 @@ export class Reconciler {
 
   #checkLead(): void {
     if (this.#options.mayAct()) return;
-    throw new KubeError("CANCELLED", "This operator does not lead");
+    throw new KubeError("CANCELLED", "This operator is not the leader");
   }
 }
 
@@ -388,7 +388,7 @@ function isReloading(observation: Observation): boolean {
   return membersToReload(viewEnsemble(wantedOf(observation), observation.observed)).length > 0;
 }
 
-/** Reads the specification. If the object is being deleted, problems with it no longer matter. */
+/** Reads the spec. If the object is being deleted, problems with it no longer matter. */
 function readSpec(object: KubeObject, { clusterDomain = null }: ReconcilerOptions): Ensemble {
   const { name } = object.metadata;
   if (isBeingDeleted(object)) return readFields(object, name);

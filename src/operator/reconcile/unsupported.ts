@@ -45,11 +45,11 @@ function findFlagProblems({ spec }: Ensemble): string[] {
 function findTlsProblems(ensemble: Ensemble): string[] {
   const { spec } = ensemble;
   if (spec.tls.enabled === false && (spec.tls.client ?? spec.tls.quorum) !== undefined) {
-    return ["spec.tls.enabled: expected not to be false while client or quorum is set"];
+    return ["spec.tls.enabled: must not be false while client or quorum is set"];
   }
   if (!needsCertificates(ensemble)) return [];
   return findTlsKeys(ensemble).map(
-    (key) => `spec.config.${key}: expected not to be set while the operator manages TLS (spec.tls)`,
+    (key) => `spec.config.${key}: must not be set while the operator manages TLS (spec.tls)`,
   );
 }
 
@@ -78,13 +78,13 @@ function findImportProblems(ensemble: Ensemble): string[] {
   }
   if (phase !== "Running" && phase !== "Recovering" && saslStepOf(config) > 0) {
     const [key] = SASL_STEP_KEYS;
-    problems.push(`spec.config.${key}: expected not to be set before the old servers have left`);
+    problems.push(`spec.config.${key}: must not be set before the old servers have left`);
   }
   // Its operations are written to the log, and ZooKeeper servers could not read them.
   const key = "ensemble.clickhouse";
   const value = config[key] ?? config[`zookeeper.${key}`] ?? "false";
   if (phase !== "Running" && value.trim().toLowerCase() !== "false") {
-    problems.push(`spec.config.${key}: expected not to be set before the old servers have left`);
+    problems.push(`spec.config.${key}: must not be set before the old servers have left`);
   }
   return problems;
 }

@@ -1,4 +1,4 @@
-/** Converts a specification to the planner's input. */
+/** Converts a spec to the planner's input. */
 import type { Ensemble } from "../api/index.ts";
 import { replaceAfterSecondsOf } from "../api/placement.ts";
 import type { EnsembleSpec } from "../api/spec-schema.ts";
@@ -12,7 +12,7 @@ import type { EnsembleWanted, OfferedRestore, WantedTls } from "../plan/ensemble
 import { imageOf } from "./children/desired-children.ts";
 import type { Subject } from "./children/live-children.ts";
 
-/** Returns the specification in the planner's form. */
+/** Returns the spec in the planner's form. */
 export function wantedOf({ object, ensemble, restore, defaultImage }: Subject): EnsembleWanted {
   const { spec } = ensemble;
   const replaceAfterSeconds = replaceAfterSecondsOf(ensemble);

@@ -66,7 +66,7 @@ export class Restoring {
       spec: { podSelector: { matchExpressions }, policyTypes: ["Egress"], egress },
     });
     await this.begin(name, backup);
-    const words = "must get the data of the archive before the switch. Member";
+    const words = "must download the restored data before the switch. Member";
     await this.backups.whenPhase(`ensemblerestore ${name}`, "Restoring", words);
     const isStaged = async (): Promise<boolean> => (await this.#folders()).includes("restored-");
     await eventually(`a member of ${ensemble} has the data of ${name}`, isStaged, PATIENCE_MS);

@@ -169,7 +169,7 @@ describe("parseEnsemble()", () => {
     ],
     [
       `${VALID}spec: {config: {tickTime: }}`,
-      ["e.yaml: spec.config.tickTime: expected a text, a number, true or false, found null"],
+      ["e.yaml: spec.config.tickTime: expected a string, a number, true or false, found null"],
     ],
     [
       `${VALID}spec: {replicas: 0}`,
@@ -201,13 +201,13 @@ describe("parseEnsemble()", () => {
     ],
     [
       `${VALID}spec: {config: {tickTime: [1]}}`,
-      ["e.yaml: spec.config.tickTime: expected a text, a number, true or false, found [1]"],
+      ["e.yaml: spec.config.tickTime: expected a string, a number, true or false, found [1]"],
     ],
     [
       `${VALID}spec: {config: {dataDir: /x, zookeeper.server.1: y}}`,
       [
-        "e.yaml: spec.config.dataDir: expected not to be set, because the operator sets it",
-        "e.yaml: spec.config.zookeeper.server.1: expected not to be set, because the operator sets it",
+        "e.yaml: spec.config.dataDir: must not be set, because the operator sets it",
+        "e.yaml: spec.config.zookeeper.server.1: must not be set, because the operator sets it",
       ],
     ],
   ])("rejects %j", (text, expected) => {
@@ -222,14 +222,14 @@ describe("parseEnsemble()", () => {
     [{ "quorum.auth.enableSasl": true }, "false, unless java.security.auth.login.config"],
     [
       { "enforce.auth.schemes": "sasl", "zookeeper.enforce.auth.enabled": true },
-      "a further scheme, unless java.security.auth.login.config",
+      "an additional scheme, unless java.security.auth.login.config",
     ],
     [
       { "ensemble.maxFeeds": 0, ...QUORUM_SASL },
-      "more than 0, because quorum.auth.serverRequireSasl",
+      "more than 0, because backups need a feed when quorum.auth.serverRequireSasl",
     ],
-    [{ "ensemble.encryption.keyFile": "keys" }, "a path that begins with '/'"],
-    [{ "admin.commandURL": "/admin" }, "/commands, because the operator asks members there"],
+    [{ "ensemble.encryption.keyFile": "keys" }, "an absolute path"],
+    [{ "admin.commandURL": "/admin" }, "/commands, because the operator uses that path"],
   ])(
     "rejects settings that would lock the operator, backups or all clients out: %j",
     (config, expected) => {

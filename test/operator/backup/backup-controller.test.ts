@@ -167,7 +167,7 @@ test("a missing store is named, and its creation is enough to continue", async (
   await open();
   create("EnsembleBackup", "monday", { ensemble: "zk", store: "later", deadlineSeconds: 60 });
   await until(() => phaseOf("ensemblebackups", "monday") === "Refused");
-  expect(messageOf("ensemblebackups", "monday")).toBe("There is no EnsembleBackupStore later");
+  expect(messageOf("ensemblebackups", "monday")).toBe("EnsembleBackupStore later not found");
   create("EnsembleBackupStore", "later", { nfs: { server: "nas", path: "/b" }, recipients: [] });
   await until(() => phaseOf("ensemblebackups", "monday") === "Running");
 });
@@ -292,7 +292,7 @@ test.each([
 test("a refused pod is explained in the words of Kubernetes", async () => {
   const server = await open();
   const message = 'pods "zk-archiver-1-abcde" is forbidden: exceeded quota: q';
-  const expected = `Kubernetes refuses the pod: ${message.replace("1-abcde", "…")}`;
+  const expected = `Kubernetes rejected the pod: ${message.replace("1-abcde", "…")}`;
   create("EnsembleBackupSchedule", "zk", SCHEDULE);
   await until(() => phaseOf("ensemblebackupschedules", "zk") === "Starting");
   const conditions = [{ type: "ReplicaFailure", status: "True", message }];
@@ -309,7 +309,7 @@ test("a refused pod is explained in the words of Kubernetes", async () => {
     },
     involvedObject: { uid: get("jobs", "monday-backup").metadata.uid },
   });
-  const quoted = "Kubernetes refuses the pod: In new words: monday-backup-…";
+  const quoted = "Kubernetes rejected the pod: In new words: monday-backup-…";
   await until(() => messageOf("ensemblebackups", "monday") === quoted);
 });
 

@@ -66,7 +66,7 @@ describe("renderMemberSettings()", () => {
     "leaves %s to the operator",
     (key) => {
       expect(() => ownerWith({ config: { [key]: "x" } })).toThrow(
-        `spec.config.${key}: expected not to be set, because the operator sets it`,
+        `spec.config.${key}: must not be set, because the operator sets it`,
       );
     },
   );

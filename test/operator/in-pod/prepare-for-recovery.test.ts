@@ -172,10 +172,10 @@ describe("prepareForRecovery()", () => {
   test("refuses settings from before the recovery, and an invalid recovery order", async () => {
     const early = lay({}, { uid: "old-uid" });
     await expect(obey(early.config, 1)).rejects.toThrow(ConfigError);
-    await expect(obey(early.config, 2)).rejects.toThrow("are not here yet");
+    await expect(obey(early.config, 2)).rejects.toThrow("are not mounted yet");
     const strange = lay({}, { order: "survivor=1\n" });
     await expect(obey(strange.config, 2)).rejects.toThrow(
-      "the operator's description of a recovery",
+      "recovery instructions from the operator",
     );
     for (const { data } of [early, strange]) expect(readdirSync(data)).toEqual(["version-2"]);
   });

@@ -117,7 +117,7 @@ describe("prepareMember()", () => {
   test("refuses a volume that is not mounted", async () => {
     const { config } = lay({ "zoo.cfg": "dataDir=/nowhere/data\n" });
     await expect(prepareMember(config, 1)).rejects.toThrow(
-      "/nowhere/data: expected a folder: is the volume mounted?",
+      "/nowhere/data: expected a directory: is the volume mounted?",
     );
   });
 

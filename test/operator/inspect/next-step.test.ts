@@ -83,7 +83,7 @@ test("a refused import shows the fix of its reason", () => {
 });
 
 test("a majority in one zone leads to the command that moves one of its members", () => {
-  const message = "The loss of zone a stops the service: it has members zk-0 and zk-1";
+  const message = "Losing zone a would break the quorum: it hosts members zk-0 and zk-1";
   const conditions = [buildCondition("FaultTolerant", "MajorityInZone", message, context)];
   expect(look(ready, { conditions }).next).toBe(
     "Bring back or add a zone without a voter. If no member then moves there by itself, run: " +

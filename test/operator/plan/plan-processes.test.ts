@@ -71,7 +71,7 @@ describe("planProcesses() with the goal 'run'", () => {
   test("gives up if a process keeps failing and the ensemble has never served", () => {
     expect(planProcesses(observed("run", [running, failed(3)], false), NOW_MS)).toEqual({
       kind: "giveUp",
-      reason: "Member 2 ended 3 times",
+      reason: "Member 2 exited 3 times",
     });
   });
 });

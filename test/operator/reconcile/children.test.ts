@@ -155,7 +155,7 @@ test.each([
   world.startOperator();
   await world.until(isReady);
   expect(world.condition("Degraded")).toBe("True/ObjectRefused");
-  expect(messageOf("Degraded")).toContain(`zk was refused: ${message}`);
+  expect(messageOf("Degraded")).toContain(`zk was rejected: ${message}`);
   expect(world.events()).toContain("ObjectRefused");
   world.apply({ replicas: 5, config: { tickTime: "3000" } });
   await world.until(() => world.members().committed?.voters.length === 5 && isReady());

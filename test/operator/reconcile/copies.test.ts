@@ -144,7 +144,7 @@ test("pods stay until Velero has filled their volumes", async () => {
   const pods = world.server.all("pods").map(({ metadata }) => metadata.uid);
   begin();
   const progressing = () => status().conditions?.find(({ type }) => type === "Progressing");
-  await world.until(() => progressing()?.message.includes("files of the backup") === true);
+  await world.until(() => progressing()?.message.includes("wait for the volume restore") === true);
   expect(world.server.all("pods").map(({ metadata }) => metadata.uid)).toEqual(pods);
   for (const pod of world.server.all("pods")) {
     world.server.patch("pods", pod, { spec: { ...(pod["spec"] as Json), initContainers: [] } });

@@ -72,8 +72,8 @@ describe("Secrets and files that members need", () => {
   const renamed = { secretName: "zk-files", items: [{ key: "keys", path: "a/b" }] };
 
   test.each<[string, Json]>([
-    ["there is no Secret other", { podTemplate: { secrets: [{ name: "other" }] } }],
-    ["there is no ConfigMap realm", { podTemplate: mounting({ configMap: { name: "realm" } }) }],
+    ["Secret other not found", { podTemplate: { secrets: [{ name: "other" }] } }],
+    ["ConfigMap realm not found", { podTemplate: mounting({ configMap: { name: "realm" } }) }],
     [
       "Secret zk-files has no entry 'flags'",
       {
@@ -82,10 +82,10 @@ describe("Secrets and files that members need", () => {
         },
       },
     ],
-    [`${FOLDER}/key is no entry of Secret zk-files`, { config: keysAt(`${FOLDER}/key`) }],
-    ["is in no Secret of spec.podTemplate.secrets", { config: ENCRYPTED, podTemplate: {} }],
+    [`${FOLDER}/key not found in Secret zk-files`, { config: keysAt(`${FOLDER}/key`) }],
+    ["is not in any Secret of spec.podTemplate.secrets", { config: ENCRYPTED, podTemplate: {} }],
     [
-      "/more/keys is no entry of Secret zk-files",
+      "/more/keys not found in Secret zk-files",
       { config: keysAt("/more/keys"), podTemplate: mounting({ secret: renamed }) },
     ],
     [`${FOLDER}/jaas:1: expected a key of 32 bytes`, { config: keysAt(`${FOLDER}/jaas`) }],
@@ -122,7 +122,7 @@ describe("Secrets and files that members need", () => {
     const before = [podUids(), settings()];
     putFiles({ jaas: kerberosJaas(`${FOLDER}/keytab`, "zkquorum/_HOST") });
     world.apply({ config: SASL });
-    expect(await untilHeld()).toContain(`${FOLDER}/keytab is no entry of Secret zk-files`);
+    expect(await untilHeld()).toContain(`${FOLDER}/keytab not found in Secret zk-files`);
     await steps(50);
     expect([podUids(), settings()]).toEqual(before);
     putFiles();
@@ -136,7 +136,7 @@ describe("Secrets and files that members need", () => {
     world.server.remove("secrets", "zk-files");
     // The operator has not read the Secret again yet.
     world.apply({ hibernated: true });
-    expect(await untilHeld()).toContain("there is no Secret zk-files");
+    expect(await untilHeld()).toContain("Secret zk-files not found");
     world.apply({ hibernated: false, version: "2.0.0" });
     await steps(50);
     expect(podUids()).toEqual(before);
@@ -195,9 +195,7 @@ describe("SASL between the members", () => {
     expect(status().quorumSaslStep).toBe(3);
     expect(world.members().starts).toBe(3 + 3 * 3);
     world.apply({ config: {} });
-    expect(await untilHeld()).toContain(
-      "expected to stay set until SASL between the members is off",
-    );
+    expect(await untilHeld()).toContain("must stay set until SASL between the members is off");
     world.apply({ config: JAAS });
     await untilReady();
     expect(status().quorumSaslStep).toBeUndefined();

@@ -205,7 +205,7 @@ test("a majority on one node is named, and ends when a member is asked to move",
     prepare: ({ cluster }) => (cluster.nodeOf = (pod) => (pod === "zk-2" ? "node-2" : "node-1")),
   });
   expect(messageOf(world, "FaultTolerant")).toBe(
-    "The loss of node node-1 stops the service: it has members zk-0 and zk-1",
+    "Losing node node-1 would break the quorum: it hosts members zk-0 and zk-1",
   );
   const claim = world.server.get("persistentvolumeclaims", "data-zk-0")!;
   const annotations = { ...(claim.metadata["annotations"] as Json), "ensemble.dev/move": "true" };

@@ -19,7 +19,7 @@ test("a refused pod is reported with the reason that Kubernetes gives", async ()
   world.startOperator();
   await world.until(() => world.condition("Degraded") === "True/PodRefused");
   expect(messageOf("Degraded")).toBe(
-    `Kubernetes refuses a pod: zk-2: Create Pod zk-2 in StatefulSet zk failed error: ${words}`,
+    `Kubernetes rejected a pod: zk-2: Create Pod zk-2 in StatefulSet zk failed error: ${words}`,
   );
   expect(world.events()).toContain("PodRefused");
   world.cluster.refusalOf = () => null;
@@ -150,7 +150,7 @@ test("a member that cannot start is reported in its own words, or in those of it
   world.server.put("events", "zk-1.mount", { reason: "FailedMount", message, involvedObject });
   wait("ContainerCreating");
   await world.until(() => world.condition("Degraded") === "True/PodRefused");
-  expect(messageOf("Degraded")).toBe(`Kubernetes refuses a pod: zk-1: ${message}`);
+  expect(messageOf("Degraded")).toBe(`Kubernetes rejected a pod: zk-1: ${message}`);
 });
 
 test("a refused specification sets Stalled, and each mistake gets its own Event", async () => {

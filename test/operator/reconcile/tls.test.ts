@@ -104,7 +104,7 @@ describe("The own authority", () => {
     expect(shown("client").issuer).toBe(old);
     expect(world.condition("Ready")).toBe("True/AsWanted");
     await comeBackAfter(7 * DAY_MS);
-    await world.until(() => message()?.includes("certificates of the old authority") === true);
+    await world.until(() => message()?.includes("certificates from the old CA") === true);
     expect(shown("client").issuer).not.toBe(old);
     expect(bundle()).toHaveLength(2);
     await comeBackAfter(7 * DAY_MS);

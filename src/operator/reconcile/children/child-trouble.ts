@@ -8,7 +8,7 @@ export interface ChildTrouble {
   readonly message: string;
 }
 
-/** A trouble, and the child that it is about. */
+/** A failed change to a child, and when to retry it. */
 export interface PutAside extends ChildTrouble {
   /** The wanted form that failed. A different form is tried at once. */
   readonly wanted: string;
@@ -29,7 +29,7 @@ const PASSING: ReadonlySet<KubeError["code"]> = new Set([
 ]);
 
 /**
- * Returns the trouble that a failure reveals; null if the failure is temporary, because the next
+ * Returns the problem that a failure reveals; null if the failure is temporary, because the next
  * reconcile will then find a different state.
  *
  * @throws the error itself if it is no answer about the child.
@@ -40,7 +40,7 @@ export function troubleOf(child: Manifest, error: unknown): ChildTrouble | null 
   }
   if (!(error instanceof KubeError) || error.code === "CANCELLED") throw error;
   if (PASSING.has(error.code)) return null;
-  const message = `${nameOf(child)} was refused: ${error.said}`;
+  const message = `${nameOf(child)} was rejected: ${error.said}`;
   return { reason: "ObjectRefused", message };
 }
 

@@ -44,11 +44,11 @@ export interface LiveSets {
   readonly observers: KubeObject | undefined;
 }
 
-/** The decisions that determine the children, apart from the specification. */
+/** The decisions that determine the children, apart from the spec. */
 export interface ChildDecisions {
   readonly ensembleUid: string;
   readonly adminPassword: string;
-  /** The image of members, unless the specification names one. */
+  /** The image of members, unless the spec names one. */
   readonly defaultImage: string;
   readonly sizes: Sizes;
   /** Members that may form the ensemble; null if nobody may. */
@@ -66,7 +66,7 @@ export interface ChildDecisions {
   readonly imported: readonly ImportedServer[];
   /** Ids of all pods that must exist. Some may not be in the membership yet. */
   readonly sids: readonly number[];
-  /** The authorities that clients must trust, in PEM; absent without TLS. */
+  /** The CAs that clients must trust, in PEM; absent without TLS. */
   readonly clientAuthorities?: string | undefined;
   /** The existing children, if any. */
   readonly live: {

@@ -40,7 +40,7 @@ export class KeptVolumes {
   #known: readonly [] | null | undefined;
 
   /**
-   * Returns null if the operator has no right to volumes. A list of all volumes is expensive, so
+   * Returns null if the operator has no access to volumes. A list of all volumes is expensive, so
    * an empty one is read again only after a change, or if `isUrgent`.
    */
   async read(client: KubeClient, ensemble: Ensemble, isUrgent: boolean) {

@@ -36,7 +36,7 @@ export interface Subject {
   readonly restore: OfferedRestore | null;
   /** Null if the ensemble neither has TLS nor will get it. */
   readonly tlsSecrets: TlsSecrets | null;
-  /** The image of members, unless the specification names one. */
+  /** The image of members, unless the spec names one. */
   readonly defaultImage: string;
 }
 
@@ -46,7 +46,7 @@ export interface LiveChildren {
   readonly optional: readonly KubeObject[];
 }
 
-/** The facts that determine the wanted children, apart from the specification. */
+/** The facts that determine the wanted children, apart from the spec. */
 export interface ChildContext {
   readonly live: LiveChildren;
   readonly committed: Membership | null;

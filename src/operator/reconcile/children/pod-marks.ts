@@ -52,7 +52,7 @@ export async function markPods(
 
 /**
  * Marks the pods again as soon as the order to switch is written. The first member that sees it may
- * end the quorum, and the next observation takes seconds if a member is silent.
+ * end the quorum, and the next observation takes seconds if a member is unreachable.
  */
 export async function urgePods(
   observation: Observation,

@@ -1,4 +1,4 @@
-/** Places and reads the pods that find room for members. They are rare, so they are not watched. */
+/** Creates and reads the scheduling probes for members. They are rare, so they are not watched. */
 import { JOB, POD, containerOf, statusOf, unscheduledOf } from "../../../kube/index.ts";
 import type { KubeClient, KubeObject, Manifest } from "../../../kube/index.ts";
 import { podName } from "../../desired/member-names.ts";

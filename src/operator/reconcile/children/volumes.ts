@@ -1,7 +1,7 @@
 /**
  * Compares the volumes of an ensemble with the wanted sizes, and enlarges them. A claim can request
  * more if its StorageClass allows it and a quota is left. Only the API server decides that, because
- * reading StorageClasses would require rights in the whole cluster. The size in a StatefulSet
+ * reading StorageClasses would require permissions in the whole cluster. The size in a StatefulSet
  * cannot be changed at all.
  */
 import { KubeError, CLAIM, type KubeClient, type KubeObject } from "../../../kube/index.ts";
@@ -39,7 +39,7 @@ export interface GrowthContext {
   readonly ensemble: Ensemble;
   /** The pod that uses the claim. */
   readonly pod: KubeObject | undefined;
-  /** The time of day. */
+  /** The wall-clock time. */
   readonly wallMs: number;
   readonly refusals: GrowthRefusals;
 }
@@ -117,7 +117,7 @@ export function largestVolumes(claims: readonly KubeObject[]): VolumeSizes {
 export interface GrowthOptions {
   readonly client: KubeClient;
   readonly refusals: GrowthRefusals;
-  /** The time of day. */
+  /** The wall-clock time. */
   readonly wallMs: number;
 }
 
@@ -163,7 +163,7 @@ export async function growClaim(
   } catch (error) {
     if (!(error instanceof KubeError) || !error.isRefusal) throw error;
     refusals.add(uid, storage, wallMs);
-    const problem = `Claim ${name} cannot grow to ${storage}: ${error.message}`;
+    const problem = `Cannot expand claim ${name} to ${storage}: ${error.message}`;
     throw new OperatorError("GROWTH_REFUSED", problem, error);
   }
 }

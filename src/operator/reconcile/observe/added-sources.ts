@@ -60,16 +60,16 @@ export async function readAddedSources(
 function findMissing(reference: Reference, entries: Entries | undefined): string[] {
   if (reference.isOptional) return [];
   const field = "spec.podTemplate";
-  if (entries === undefined) return [`${field}: there is no ${titleOf(reference)}`];
+  if (entries === undefined) return [`${field}: ${titleOf(reference)} not found`];
   return (reference.items ?? [])
     .filter(({ key }) => !entries.has(String(key)))
     .map(({ key }) => `${field}: ${titleOf(reference)} has no entry '${String(key)}'`);
 }
 
-/** The image or a webhook may provide any file outside the folder of the Secrets. */
+/** The image or a webhook may provide any file outside the directory of the Secrets. */
 function findUnmounted(path: string): MemberFile {
   if (!isWithin(path, SECRETS_FOLDER)) return { kind: "unknown" };
-  return { kind: "missing", why: `${path} is in no Secret of spec.podTemplate.secrets` };
+  return { kind: "missing", why: `${path} is not in any Secret of spec.podTemplate.secrets` };
 }
 
 function findInVolume(
@@ -86,7 +86,7 @@ function findInVolume(
     if (text !== undefined) return { kind: "found", text };
   }
   if (references.length < sourcesOf(volume).length) return { kind: "unknown" };
-  return { kind: "missing", why: `${path} is no entry of ${references.map(titleOf).join(" or ")}` };
+  return { kind: "missing", why: `${path} not found in ${references.map(titleOf).join(" or ")}` };
 }
 
 type Fields = Readonly<Record<string, unknown>>;

@@ -1,6 +1,6 @@
 /**
  * Reads the operator's login for the servers of an imported ensemble. The user and password are in
- * a Secret that the specification names.
+ * a Secret that the spec names.
  */
 import { toUtf8 } from "../../../base/index.ts";
 import { KubeError, SECRET, type KubeClient } from "../../../kube/index.ts";
@@ -13,7 +13,7 @@ export type ImportLogin =
   | { readonly kind: "problem"; readonly message: string };
 
 /**
- * Returns the login; null if the specification names no Secret.
+ * Returns the login; null if the spec names no Secret.
  *
  * @throws KubeError, except when the Secret does not exist.
  */
@@ -33,7 +33,7 @@ export async function readImportLogin(
     }
   } catch (error) {
     if (!(error instanceof KubeError) || error.code !== "NOT_FOUND") throw error;
-    return { kind: "problem", message: `There is no Secret ${namespace}/${name}` };
+    return { kind: "problem", message: `Secret ${namespace}/${name} not found` };
   }
   return { kind: "problem", message: `Secret ${namespace}/${name} has no username and password` };
 }

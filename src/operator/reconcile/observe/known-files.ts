@@ -7,7 +7,7 @@ import { findFileProblems, type MemberNeeds } from "../../member-file-problems.t
 import type { ClusterReader } from "../../objects/cluster-reader.ts";
 import { readAddedSources } from "./added-sources.ts";
 
-/** The age at which Secrets are read again: if something is wrong, and if not. */
+/** Cache lifetimes: after a problem, and otherwise. */
 const TROUBLED_MS = 5_000;
 const SOUND_MS = 60_000;
 

@@ -1,6 +1,6 @@
 /**
  * Reads the nodes of members, one by one. A watch would hold all nodes of a large cluster in
- * memory, and could not start where the operator has no right to read them.
+ * memory, and could not start where the operator has no permission to read them.
  */
 import { KubeError, NODE, type KubeClient, type KubeObject } from "../../../kube/index.ts";
 import type { Timers } from "../../../system/index.ts";
@@ -10,7 +10,7 @@ import type { ObservedNode } from "../../plan/ensemble-observed.ts";
 
 /** What is known about a node. */
 export interface NodeFacts extends Pick<ObservedNode, "state" | "zone"> {
-  /** The time of day since which it is not ready; null if it is ready, gone or unknown. */
+  /** The wall-clock time since which it is not ready; null if it is ready, gone or unknown. */
   readonly lostSinceMs: number | null;
 }
 
@@ -54,7 +54,7 @@ export class KnownNodes {
     return facts ?? UNKNOWN;
   }
 
-  /** Returns null after a failure that may pass. Members are managed without their nodes too. */
+  /** Returns null after a transient failure. Members can be managed without node information. */
   async #ask(name: string): Promise<NodeFacts | null> {
     if (name === "") return UNKNOWN;
     try {

@@ -30,7 +30,7 @@ export interface NodeContext extends Subject {
   readonly kept: readonly KeptVolume[] | null;
   /** Whether an action may follow, so that the nodes of troubled members are read again. */
   readonly isFresh: boolean;
-  /** The time of day. */
+  /** The wall-clock time. */
   readonly wallMs: number;
 }
 
@@ -40,7 +40,7 @@ export function withNodes(
   context: NodeContext,
 ): Promise<ObservedMember[]> {
   const imageOf = (sid: number) => memberContainerOf(context.pods.get(sid) ?? {})?.image;
-  // A silent member cannot say whether it knows fences. A member of the same image can.
+  // An unreachable member cannot report fencing support. One with the same image can.
   const fencing = members.filter(({ report }) => report?.fenced !== undefined);
   const images = new Set(fencing.map(({ sid }) => imageOf(sid)));
   const volumeCount = Object.keys(volumesOf(context.ensemble)).length;
@@ -116,7 +116,7 @@ async function observeNode(
   const suspectAgeMs = suspectAgeMsOf(context);
   const facts = await context.nodes.read(place.name, isSuspect ? suspectAgeMs : NODE_AGE_MS_MAX);
   const { state, zone, lostSinceMs } = facts;
-  // A pod without a node gets the whole time to find one. Kubernetes removes those of a gone node.
+  // The wait restarts for an unscheduled pod. Kubernetes removes the pods of a deleted node.
   const createdMs = Date.parse(String(pod?.metadata["creationTimestamp"]));
   const sinceMs = name === null ? Math.max(lostSinceMs ?? 0, createdMs) : (lostSinceMs ?? NaN);
   const lostForMs = state === "lost" && sinceMs < context.wallMs ? context.wallMs - sinceMs : 0;

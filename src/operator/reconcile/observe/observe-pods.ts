@@ -94,10 +94,10 @@ export function lastLogOf(pod: KubeObject): string | undefined {
 
 /** Returns the scheduler's explanation for a pod without a node. */
 export function whyUnscheduled(pod: KubeObject): string {
-  return conditionOf(statusOf(pod), "PodScheduled")?.message ?? "no node accepts it";
+  return conditionOf(statusOf(pod), "PodScheduled")?.message ?? "unschedulable";
 }
 
-/** Whether the member was killed for memory after `sinceMs`, or earlier and has not run since. */
+/** Whether the member was OOM-killed after `sinceMs`, or earlier and has not run since. */
 export function wasKilledForMemory(pod: KubeObject, sinceMs: number): boolean {
   const { state, lastState } = containerOf(statusOf(pod), MEMBER_CONTAINER) ?? {};
   const { reason, finishedAt = "" } = state?.terminated ?? lastState?.terminated ?? {};

@@ -60,9 +60,9 @@ export interface ObserveOptions {
   /** Returns the membership if it is known well enough without asking for it. */
   readonly knownMembership: (reports: ReadonlyMap<number, ObservedReport>) => Membership | null;
   readonly failedHandOvers: (leader: number | null) => number;
-  /** Returns why members could not start with the Secrets and files of the specification. */
+  /** Returns why members could not start with the Secrets and files of the spec. */
   readonly fileProblems: (needs: MemberNeeds) => Promise<readonly string[]>;
-  /** The time of day. */
+  /** The wall-clock time. */
   readonly wallMs: number;
   readonly refusals: GrowthRefusals;
 }
@@ -167,7 +167,7 @@ function targetOf(subject: Subject, pods: ReadonlyMap<number, KubeObject>): Ense
   };
 }
 
-/** Leaves out silent members if others serve: a call to a lost node takes until its time-out. */
+/** Skips unreachable members if others serve: a call to a lost node takes until its timeout. */
 function withAnswering(
   target: EnsembleTarget,
   reports: ReadonlyMap<number, ObservedReport>,
@@ -192,9 +192,9 @@ function tlsOf(
 
 /**
  * Returns the membership from a quorum that serves; null if there is none. Asking a lost quorum
- * takes until the time-out. That is right before an action, but not for each status report. There
- * it is enough that every member has just reported that it does not serve. A silent member may
- * serve.
+ * takes until the timeout. That is right before an action, but not for each status report. There
+ * it is enough that every member has just reported that it does not serve. An unreachable member
+ * may serve.
  */
 async function findMembership(
   target: EnsembleTarget,
@@ -212,7 +212,7 @@ async function findMembership(
   return members.readMembership(asked, signal);
 }
 
-/** Leaves out silent imported servers: they may be permanently gone, so nobody should wait. */
+/** Leaves out unreachable imported servers: they may be permanently gone, so nobody should wait. */
 function withoutSilent(
   target: EnsembleTarget,
   reports: ReadonlyMap<number, ObservedReport>,

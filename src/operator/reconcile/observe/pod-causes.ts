@@ -1,5 +1,5 @@
 /**
- * Finds out why pods do not run, in the words of Kubernetes. The scheduler's explanation is in the
+ * Finds out why pods do not run, according to Kubernetes. The scheduler's explanation is in the
  * pod. If a quota or a policy refuses a pod, the explanation is only in an Event of its
  * StatefulSet.
  */
@@ -28,7 +28,7 @@ export interface PodCause {
 /** The controller retries at least this often, so an older Event is about another pod. */
 const REFUSAL_MS = 20 * 60_000;
 
-/** A member that runs again is reported for this long after it was killed for memory. */
+/** A member that runs again is reported for this long after it was OOM-killed. */
 const KILLED_MS = 60 * 60_000;
 
 /** The reasons of Degraded that a lack of memory can explain. */
@@ -51,7 +51,7 @@ export async function findPodCauses(
       const limit = memberContainerOf(object)?.resources?.limits?.memory;
       const words =
         limit === undefined
-          ? "OOMKilled, without a limit of its own"
+          ? "OOMKilled, with no memory limit set"
           : `OOMKilled at its memory limit of ${limit}`;
       return [{ reason: "OOMKilled", pod: name, words }];
     }
@@ -98,7 +98,7 @@ export function withCauses(
   const refused = causes.filter(({ reason }) => reason === "PodRefused");
   const isUnexplained = ["AsExpected", "Starting", "MemberUnavailable"].includes(fact.reason);
   if (isUnexplained && refused.length > 0) {
-    return { reason: "PodRefused", message: `Kubernetes refuses a pod: ${quoteCauses(refused)}` };
+    return { reason: "PodRefused", message: `Kubernetes rejected a pod: ${quoteCauses(refused)}` };
   }
   const same = causes.filter(({ reason }) =>
     reason === "OOMKilled" ? EFFECTS_OF_KILLS.has(fact.reason) : reason === fact.reason,

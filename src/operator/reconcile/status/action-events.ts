@@ -8,15 +8,15 @@ import type { EnsembleAction, EnsembleStep } from "../../plan/ensemble-action.ts
 import { isCopy, isCopying, readRecord } from "../../plan/record.ts";
 
 const STORE_EVENTS = {
-  trust: ["AuthorityTrusted", "Members trust one more authority"],
-  renew: ["CertificateChanged", "Members get a new certificate"],
-  switch: ["CertificateChanged", "Members get a certificate of another authority"],
-  distrust: ["AuthorityDropped", "Members no longer trust an authority"],
+  trust: ["AuthorityTrusted", "Added a CA to the members' trust store"],
+  renew: ["CertificateChanged", "Updated the members' certificate"],
+  switch: ["CertificateChanged", "Switched to a certificate from another CA"],
+  distrust: ["AuthorityDropped", "Removed a CA from the members' trust store"],
 } as const;
 
 const STAGING_EVENTS = {
-  begun: ["RestoreStaging", "A restore begins, and can still be cancelled"],
-  withdrawn: ["RestoreWithdrawn", "The members remove the data of a backup"],
+  begun: ["RestoreStaging", "Started a restore, which can still be cancelled"],
+  withdrawn: ["RestoreWithdrawn", "Removing the staged restore data"],
 } as const;
 
 type Named = readonly [reason: string, what: string];
@@ -45,7 +45,7 @@ function nameAction(ensemble: Ensemble, action: EnsembleAction): Named | null {
     case "recordForming":
       return ["Forming", `The ensemble starts with ${action.founders.length} members`];
     case "recordAdopted":
-      return ["Adopted", "The ensemble continues with its existing volumes"];
+      return ["Adopted", "The ensemble resumes from its existing volumes"];
     case "recordImporting":
       return ["Importing", `${action.servers.length} servers will be replaced`];
     case "recordStaging":
@@ -55,7 +55,7 @@ function nameAction(ensemble: Ensemble, action: EnsembleAction): Named | null {
     case "recordRunning":
       return nameRunning(ensemble);
     case "resizeStatefulSet":
-      return ["Resized", `The ${action.component} are ${action.replicas} pods`];
+      return ["Resized", `Scaled the ${action.component} to ${action.replicas} pods`];
     case "addMember":
       return ["MemberAdded", `${pod(action.sid)} joined as ${action.role}`];
     case "removeMember":
@@ -63,15 +63,15 @@ function nameAction(ensemble: Ensemble, action: EnsembleAction): Named | null {
     case "takeOver":
       return ["TakenOver", `The members replaced servers ${action.leaving.join(", ")} as voters`];
     case "transferLeadership":
-      return ["LeadershipMoved", `${pod(action.to)} leads in place of ${pod(action.from)}`];
+      return ["LeadershipMoved", `Leadership moved from ${pod(action.from)} to ${pod(action.to)}`];
     case "shedClients":
       return ["ClientsMoved", `${pod(action.sid)} closed ${action.percentage}% of its connections`];
     case "deletePod":
       return [action.reason, `Pod ${pod(action.sid)} was deleted so that it is recreated`];
     case "fencePod":
-      return ["PodFenced", `${pod(action.by)} keeps out the pod with the uid ${action.uid}`];
+      return ["PodFenced", `${pod(action.by)} fenced the pod with uid ${action.uid}`];
     case "abandonPod":
-      return ["PodAbandoned", `Pod ${pod(action.sid)} was deleted by force`];
+      return ["PodAbandoned", `Pod ${pod(action.sid)} was force-deleted`];
     case "deleteClaim":
       return ["VolumeDeleted", `Claim ${action.name} was deleted`];
     case "requestMove":
@@ -90,7 +90,7 @@ function nameAction(ensemble: Ensemble, action: EnsembleAction): Named | null {
         ? null
         : ["SaslChanged", `SASL between the members is at step ${action.saslStep} of 3`];
     case "createAuthority":
-      return ["AuthorityCreated", `Secret ${ownAuthorityName(ensemble)} has a new authority`];
+      return ["AuthorityCreated", `Secret ${ownAuthorityName(ensemble)} has a new CA`];
     case "createStores":
       return STORE_EVENTS.renew;
     case "changeStores":
@@ -113,18 +113,18 @@ function nameMove(
   pod: string,
 ): Named {
   const events = {
-    requestMove: ["MemberMoving", `${pod} moves to another node`],
-    keepVolumes: ["VolumeKept", `The volume of ${pod} stays until a new one has all data`],
-    recallVolumes: ["VolumeRecalled", `${pod} goes back to its former volume`],
-    releaseVolumes: ["VolumeReleased", `No volume of ${pod} is kept beyond its claim now`],
+    requestMove: ["MemberMoving", `Moving ${pod} to another node`],
+    keepVolumes: ["VolumeKept", `Retaining the volume of ${pod} until its replacement is in sync`],
+    recallVolumes: ["VolumeRecalled", `Rolling ${pod} back to its previous volume`],
+    releaseVolumes: ["VolumeReleased", `Restored the reclaim policy of the volumes of ${pod}`],
   } as const;
   return events[kind];
 }
 
 function nameRecovery(action: Extract<EnsembleAction, { kind: "recordRecovery" }>): Named {
   if (isCopy(action)) return ["Copied", "The ensemble is a copy"];
-  if (action.source !== undefined) return ["Restoring", "All data is replaced by a backup"];
-  return ["Recovering", `The quorum of ensemble ${action.lostUid} was given up`];
+  if (action.source !== undefined) return ["Restoring", "Replacing all data with a backup"];
+  return ["Recovering", `Recovering ensemble ${action.lostUid} from quorum loss`];
 }
 
 function nameRunning(ensemble: Ensemble): Named {
@@ -132,8 +132,8 @@ function nameRunning(ensemble: Ensemble): Named {
   if (isCopying(readRecord(ensemble))) return ["Formed", "The copy has formed"];
   if (status?.phase === "Recovering") {
     const { survivor = 0, staged } = status.recovery ?? {};
-    const alone = `${podName(ensemble, survivor)} serves alone`;
-    return ["Recovered", staged === undefined ? alone : "The switch is done"];
+    const alone = `${podName(ensemble, survivor)} is serving as the only voter`;
+    return ["Recovered", staged === undefined ? alone : "The restore is complete"];
   }
   return spec.bootstrap.import === undefined
     ? ["Formed", "The ensemble has formed"]

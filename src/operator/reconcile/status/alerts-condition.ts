@@ -1,6 +1,6 @@
 /**
- * Derives the condition Healthy from the members' evaluation of themselves. It only reports: the
- * planner never reads it. Members report only what lasts, and messages have no figures, so the
+ * Derives the Healthy condition from the alerts that members evaluate themselves. The planner never
+ * reads it. Members report only sustained alerts, and messages contain no metric values, so the
  * condition does not flap.
  */
 import { describeFix } from "../../../health/index.ts";
@@ -23,7 +23,7 @@ export function describeAlerts(
   const faults = all.filter(({ isFault }) => isFault);
   if (faults.length > 0) return { reason: "MemberFault", ...describe(faults) };
   // A member's alerts do not end because it fails to answer once. A restarted operator has no
-  // previous `sids`, so any silent member may have had them, unless others report alerts.
+  // previous `sids`, so any unreachable member may have had them, unless others report alerts.
   const isAwaited = members.some(
     ({ sid, pod, report }) =>
       pod !== null &&
@@ -35,7 +35,7 @@ export function describeAlerts(
   }
   if (all.length > 0) return { reason: "MemberWarning", ...describe(all) };
   if (members.some(({ report }) => report?.alerts !== undefined)) {
-    return { reason: "NoAlert", message: "No member that answers reports an alert" };
+    return { reason: "NoAlert", message: "No reachable member reports an alert" };
   }
   return before === undefined ? null : { reason: "NotObserved", message: "No member reports it" };
 }

@@ -1,5 +1,5 @@
 /**
- * Adjusts the condition Degraded that the planner derives. It leaves out members that are away
+ * Adjusts the condition Degraded that the planner derives. It leaves out members that are down
  * because the operator replaces, adds or wakes them. It adds children that could not be created or
  * changed.
  */
@@ -10,14 +10,14 @@ import type { ChildTrouble } from "../children/child-trouble.ts";
 
 type Degraded = ConditionFact<"Degraded">;
 
-/** Time in which a pod normally comes back. A member that is away for longer is reported. */
+/** Time in which a pod normally comes back. A member that is down for longer is reported. */
 const OWN_STEP_SECONDS = 60;
 
 /** Reasons of QuorumAvailable for which no quorum should serve. */
 const AT_REST: readonly string[] = ["Hibernated", "Forming"];
 
 /**
- * Leaves out members that do not serve, while the ensemble gets closer to its specification.
+ * Leaves out members that do not serve, while the ensemble gets closer to its spec.
  *
  * @param before - the previous status. It contains progress if there was something to do.
  */
@@ -32,7 +32,7 @@ export function withoutOwnSteps(
   const isLate = progress !== undefined && isOverdue(progress, now, OWN_STEP_SECONDS);
   const reason = conditionOf("Degraded")?.reason;
   if (fact.reason === "Starting" && (isLate || reason === "QuorumLost")) {
-    return { reason: "QuorumLost", message: `No quorum serves after a minute. ${fact.message}` };
+    return { reason: "QuorumLost", message: `No quorum after one minute. ${fact.message}` };
   }
   if (progress === undefined || isLate || reason === fact.reason) return fact;
   if (fact.reason === "MemberUnavailable") {
@@ -59,7 +59,7 @@ export function withFault(fact: Degraded, healthy: ConditionFact<"Healthy"> | nu
   return { reason: "MemberFault", message: healthy.message };
 }
 
-/** Reports troubles with optional children, if nothing worse is known. */
+/** Reports problems with optional children, if nothing worse is known. */
 export function withTroubles(fact: Degraded, troubles: readonly ChildTrouble[]): Degraded {
   const [first] = troubles;
   if (fact.reason !== "AsExpected" || first === undefined) return fact;

@@ -1,6 +1,6 @@
 /**
  * Derives the condition MemorySufficient from the leader's report and the pods. Its messages have
- * no figures that change with each write.
+ * no values that change with each write.
  */
 import type { ConditionFact } from "../../api/conditions.ts";
 import { podName } from "../../desired/member-names.ts";
@@ -22,17 +22,17 @@ export function describeMemory(
   const advise = ({ sid, memoryBytes, largest }: ReportedRoom): string => {
     const limit = `${podName(ensemble, sid)} has ${memoryBytes / 2 ** 20}Mi`;
     const names = largest.length === 0 ? "" : `. The largest subtrees: ${largest.join(", ")}`;
-    return `(${limit}). ${RAISE}, or delete nodes${names}`;
+    return `(${limit}). ${RAISE}, or delete znodes${names}`;
   };
   if (room?.state === "full") {
-    return { reason: "WritesRefused", message: `The data may grow no more ${advise(room)}` };
+    return { reason: "WritesRefused", message: `The data is at its memory limit ${advise(room)}` };
   }
   const killed = causes.filter(({ reason }) => reason === "OOMKilled");
   if (killed.length > 0) {
     return { reason: "OOMKilled", message: `${quoteCauses(killed)}. ${RAISE}` };
   }
   if (room?.state === "low") {
-    return { reason: "NearlyFull", message: `The data has 80 % of its room ${advise(room)}` };
+    return { reason: "NearlyFull", message: `The data is at 80 % of its limit ${advise(room)}` };
   }
   if (room !== undefined) return { reason: "Sufficient", message: "The data has room to grow" };
   const wasKnown = ensemble.status?.conditions?.some(({ type }) => type === "MemorySufficient");

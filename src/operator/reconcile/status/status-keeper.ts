@@ -36,8 +36,8 @@ const FAILING_MS = 300_000;
 const FAILS = {
   reason: "OperatorFails",
   message:
-    "The operator keeps failing, so the other conditions may be old. " +
-    "See 'ensemble runbook EnsembleOperatorFails'",
+    "Reconciliation keeps failing, so the other conditions may be stale. See 'ensemble runbook " +
+    "EnsembleOperatorFails'",
 } as const;
 
 /** The tools and settings to maintain statuses with. */
@@ -45,7 +45,7 @@ export interface StatusKeeperOptions {
   readonly client: KubeClient;
   readonly events: EventRecorder;
   readonly timers: Timers;
-  /** The image of members, unless the specification names one. */
+  /** The image of members, unless the spec names one. */
   readonly defaultImage: string;
   /** Creates a new identity for an ensemble. */
   readonly makeUid: () => string;
@@ -86,7 +86,9 @@ export class StatusKeeper {
     memory.failingSinceMs = null;
   }
 
-  /** Notes a failed reconcile, and reports it if none has come as far as a status for long. */
+  /**
+   * Records a failed reconcile, and reports it once none has produced a status for `FAILING_MS`.
+   */
   async noteFailure(object: KubeObject, memory: EnsembleMemory): Promise<void> {
     const nowMs = this.#options.timers.monotonicMs();
     memory.failingSinceMs ??= nowMs;
@@ -98,7 +100,7 @@ export class StatusKeeper {
     });
   }
 
-  /** Reports that the specification is refused, and leaves everything else as it was. */
+  /** Reports that the spec is refused, and leaves everything else as it was. */
   async refuse(object: KubeObject, problem: string, memory: EnsembleMemory): Promise<void> {
     const next = buildRefusedStatus(statusOf(object), problem, this.#context(object));
     await this.#save(object, next, memory);
@@ -121,7 +123,7 @@ export class StatusKeeper {
       saysSomethingElse(before, next) ||
       (nowMs - memory.statusWrittenMs >= MOTION_MS && differs(before, next));
     if (!isNews) return;
-    if (!mayAct()) throw new KubeError("CANCELLED", "This operator does not lead");
+    if (!mayAct()) throw new KubeError("CANCELLED", "This operator is not the leader");
     const { apiVersion, kind } = object;
     const { name, namespace = "", uid, resourceVersion } = object.metadata;
     const metadata = { name, namespace, uid, resourceVersion };
@@ -141,7 +143,7 @@ export class StatusKeeper {
       if (type === "Stalled") continue;
       const old = before?.conditions?.find((condition) => condition.type === type);
       const isSame = old?.status === status && old.reason === reason;
-      // Each refused specification is a separate mistake, and each killed member is news.
+      // Each refused spec is a separate mistake, and each killed member is reported.
       const isRepeatable = reason === "SpecRefused" || reason === "OOMKilled";
       if (isSame && (!isRepeatable || old.message === message)) continue;
       // Children that cannot be created or changed have Events of their own.

@@ -45,7 +45,7 @@ export interface StatusParts {
   /** The operator's record after this step. */
   readonly recorded: Recorded;
   readonly image: string;
-  /** The troubles with children: the one that members need, if any, and the optional ones. */
+  /** The problems with children: the one that members need, if any, and the optional ones. */
   readonly vitalTrouble: ChildTrouble | null;
   readonly troubles: readonly ChildTrouble[];
   /** The causes that keep pods from running. */
@@ -129,7 +129,7 @@ function buildRecovery(recorded: Recorded): Pick<EnsembleStatus, "recovery" | "s
   return { ...(recovery && { recovery: formatRecovery(recovery) }), ...(staging && { staging }) };
 }
 
-/** Returns the status for a refused specification. The other fields stay as they were. */
+/** Returns the status for a refused spec. The other fields stay as they were. */
 export function buildRefusedStatus(
   before: EnsembleStatus | null,
   problem: string,
