@@ -6,10 +6,10 @@ const kinds: readonly (readonly [string, string])[] = [
   ["ZKSN", "a snapshot"],
   ["ENLG", "an encrypted transaction log"],
   ["ENSN", "an encrypted snapshot"],
-  ["\x1f\x8b", "what gzip has compressed"],
-  ["BZh", "what bzip2 has compressed"],
-  ["\xfd7zXZ", "what xz has compressed"],
-  ["\x28\xb5\x2f\xfd", "what zstd has compressed"],
+  ["\x1f\x8b", "a gzip file"],
+  ["BZh", "a bzip2 file"],
+  ["\xfd7zXZ", "an xz file"],
+  ["\x28\xb5\x2f\xfd", "a zstd file"],
   ["PK\x03\x04", "a ZIP archive"],
 ];
 

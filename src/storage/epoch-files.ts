@@ -33,7 +33,7 @@ export function saveCurrentEpoch(folder: TextWriter, epoch: number): Promise<voi
  * `lastEpoch`.
  *
  * A missing file is created with `lastEpoch`. The log is ahead of `currentEpoch` if the server
- * stopped after it synced a new leader's transactions and before it wrote the file. A transaction
+ * stopped after it fsynced a new leader's transactions and before it wrote the file. A transaction
  * of an epoch comes after the whole initial history of that epoch, so this history is complete. The
  * file is therefore raised to `lastEpoch`, provided that the server had accepted that epoch.
  *
@@ -52,7 +52,7 @@ export async function recoverEpochs(
     if (acceptedEpoch < lastEpoch) {
       throw contradiction(folder, currentEpoch, `the log's last epoch ${lastEpoch} is newer`);
     }
-    logger.warn("Current epoch is behind the log: brought forward", { currentEpoch, lastEpoch });
+    logger.warn("Current epoch is behind the log: advancing it", { currentEpoch, lastEpoch });
     currentEpoch = lastEpoch;
   }
   if (currentEpoch > acceptedEpoch) {
@@ -80,7 +80,7 @@ async function readEpoch(folder: Folder, name: string): Promise<number | null> {
   if (epoch >= 0 && epoch <= 0x7fffffff) return epoch;
   const found = JSON.stringify(text.slice(0, 40));
   const file = folder.fileOf(name);
-  throw new StorageError("corrupt-epoch", `Cannot read '${file}': ${found} is no epoch`, { file });
+  throw new StorageError("corrupt-epoch", `Invalid epoch ${found} in '${file}'`, { file });
 }
 
 function contradiction(folder: Folder, currentEpoch: number, why: string): StorageError {

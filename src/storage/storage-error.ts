@@ -9,16 +9,16 @@ import { errnoOf, CodedError, messageOf } from "../base/index.ts";
  * - `corrupt-log`, `corrupt-snapshot`, `corrupt-epoch`, `corrupt-volume`: a file contradicts its
  *   format or other files; the server must not start with it.
  * - `unknown-txn`: this version does not know a logged transaction; the server must not start, but
- *   the file is undamaged.
+ *   the file is intact.
  * - `missing-key`, `unknown-format`: an encrypted file needs another key, or a later version; the
- *   server must not start, but the file is undamaged.
+ *   server must not start, but the file is intact.
  * - `bad-key-file`: the key file cannot be read, or has something other than keys.
  * - `missing-snapshot`: the log exists, but not the snapshot that it builds on.
  * - `missing-log`: the newest log was deleted, and no other server has its transactions.
  * - `wrong-ensemble`: the data belongs to another ensemble than the server.
- * - `missing-folder`: a data folder does not exist, and must not be created.
- * - `misplaced-files`: no server reads some logs or snapshots, because of their folder or name.
- * - `locked`: another running server uses the folder.
+ * - `missing-folder`: a data directory does not exist, and must not be created.
+ * - `misplaced-files`: no server reads some logs or snapshots, because of their directory or name.
+ * - `locked`: another running server uses the directory.
  * - `no-space`: the disk or the quota is full; the same operation may succeed later.
  * - `not-writable`, `io`: the file system refused the operation.
  * - `sync-failed`: the written data may or may not be on the disk; the process must restart.
@@ -52,7 +52,7 @@ export type StorageErrorCode =
 
 /** Place and cause of a storage error. */
 export interface StorageErrorDetails {
-  /** Absolute path of the file or folder. */
+  /** Absolute path of the file or directory. */
   readonly file?: string;
   /** Byte offset in `file`. */
   readonly offset?: number;
@@ -93,12 +93,12 @@ export class StorageError extends CodedError<StorageErrorCode> {
   }
 
   /**
-   * Returns the error for a failed sync. Never repeat a failed sync, whatever the reason: the
-   * system may have dropped the bytes, and a second sync may succeed without them.
+   * Returns the error for a failed fsync. Never repeat a failed fsync, whatever the reason: the
+   * system may have dropped the bytes, and a second fsync may succeed without them.
    */
   static ofSync(error: unknown, file: string): StorageError {
-    const { message } = StorageError.from(error, "sync", file);
-    const text = `${message}; nobody knows what of it is on the disk: start the server again`;
+    const { message } = StorageError.from(error, "fsync", file);
+    const text = `${message}; the data may not be durable: restart the server`;
     return new StorageError("sync-failed", text, { file, cause: error });
   }
 }

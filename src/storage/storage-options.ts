@@ -10,9 +10,9 @@ import type { SnapshotStats } from "./snapshots/snapshot-store.ts";
 
 /** Settings of one server's storage. */
 export interface StorageOptions {
-  /** Folder for snapshots and epochs. */
+  /** Directory for snapshots and epochs. */
   readonly dataDir: string;
-  /** Folder for the transaction log; may be the same folder. */
+  /** Directory for the transaction log; may be the same directory. */
   readonly dataLogDir: string;
   readonly logger: Logger;
   /** Bytes by which log files are extended at a time; 0 for none. ZooKeeper's default is 64 MiB. */
@@ -23,7 +23,7 @@ export interface StorageOptions {
   readonly snapshotCompression?: SnapshotCompression | null;
   /** Whether logs without a snapshot count as a complete history (`snapshot.trust.empty`). */
   readonly trustEmpty: boolean;
-  /** Whether missing folders are created, including `version-2`. @default true */
+  /** Whether missing directories are created, including `version-2`. @default true */
   readonly createFolders?: boolean;
   /**
    * What follows if logs are lost: the disk counts as incomplete, the start is refused if the loss
@@ -37,11 +37,11 @@ export interface StorageOptions {
   readonly forceSync: boolean;
   /** Size in bytes at which a log file is followed by a new one. @default 0, no limit */
   readonly txnLogSizeLimitBytes?: number;
-  /** Milliseconds after which a sync of the log is logged as slow. @default 1000 */
+  /** Milliseconds after which an fsync of the log is logged as slow. @default 1000 */
   readonly fsyncWarningThresholdMs?: number;
   /** The keys of logs and snapshots. @default none */
   readonly keys?: DiskKeys;
-  /** The file system of the folders. @default the machine's */
+  /** The file system of the directories. @default the machine's */
   readonly files?: FileOps;
 }
 

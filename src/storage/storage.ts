@@ -1,11 +1,11 @@
 /**
  * One server's durable state, in ZooKeeper's formats: the transaction log in
  * `<dataLogDir>/version-2`, snapshots and epoch files in `<dataDir>/version-2`. This class keeps
- * conflicting operations apart. The other files of this folder handle the formats and the files.
+ * conflicting operations apart. The other files of this directory handle the formats and the files.
  *
  * Life cycle: `open`, `recover`, then `append` and `sync` for each batch. If `recover` finds no
  * snapshot (`snapshotZxid` is -1), the caller must write a snapshot of its initial tree before it
- * appends, with zxid 0 or the recovered one. Otherwise a later start refuses the log, because there
+ * appends, with zxid 0 or the recovered one. Otherwise a later start rejects the log, because there
  * is no snapshot to start from. After `truncate` the tree in memory may be ahead of the disk: call
  * `recover` again.
  *
@@ -89,8 +89,8 @@ export class Storage {
   }
 
   /**
-   * Opens the storage: creates missing folders, locks them against other servers, and removes the
-   * leftovers of interrupted writes.
+   * Opens the storage: creates missing directories, locks them against other servers, and removes
+   * the leftovers of interrupted writes.
    * @throws StorageError `missing-folder`, `not-writable`, `locked`, `misplaced-files`, `no-space`,
    * `missing-key`, `missing-log` or `io`.
    */
@@ -109,7 +109,7 @@ export class Storage {
     return this.#log.pendingBytes;
   }
 
-  /** Zxid of the last appended or recovered transaction, synced or not; null before `recover`. */
+  /** Zxid of the last appended or recovered transaction, fsynced or not; null before `recover`. */
   get lastZxid(): bigint | null {
     return this.#lastZxid;
   }
@@ -127,17 +127,17 @@ export class Storage {
     return this.#quarantine.isMarked;
   }
 
-  /** Whether `isQuarantined` is due to damage, and not to a history that was given up. */
+  /** Whether `isQuarantined` is due to corruption, and not to a history that was given up. */
   get isDamaged(): boolean {
     return this.#quarantine.isDamaged;
   }
 
-  /** Number of damaged histories that were moved aside and still exist; 0 before `recover`. */
+  /** Number of corrupt histories that were moved aside and still exist; 0 before `recover`. */
   get quarantineCount(): number {
     return this.#quarantine.count;
   }
 
-  /** Updates `quarantineCount`, because people remove such folders while the server runs. */
+  /** Updates `quarantineCount`, because users remove such directories while the server runs. */
   async recountQuarantines(): Promise<void> {
     if (this.#quarantine.count > 0) await this.#quarantine.recount();
   }
@@ -147,7 +147,7 @@ export class Storage {
     return this.#keeper;
   }
 
-  /** Writes files again that the next start needs, and that were deleted. @throws StorageError */
+  /** Recreates deleted files that are needed for restart. @throws StorageError */
   checkFiles(how: FileCheck): Promise<void> {
     return this.#isClosed ? Promise.reject(closed()) : this.#keeper.check(how);
   }
@@ -177,7 +177,8 @@ export class Storage {
   /**
    * Moves the whole history aside because of `damage`. It must not overlap with `append`. The next
    * `recover` finds no history. `isQuarantined` stays true, even after restarts, until a current
-   * epoch is saved. With `isGivenUp` the folder is `given-up-<n>`, and nothing counts as damaged.
+   * epoch is saved. With `isGivenUp` the directory is `given-up-<n>`, and nothing counts as
+   * corrupt.
    */
   quarantine(damage: Damage): Promise<void> {
     this.#generation += 1;
@@ -246,9 +247,7 @@ export class Storage {
     throw new StorageError(code, `Cannot read the history in '${file}': files are lost`, { file });
   }
 
-  /**
-   * Whether to search for misplaced files: only at a start, and not if the disk lost its history.
-   */
+  /** Whether to search for misplaced files: only at startup, and not in quarantine. */
   #mayLackFiles(): boolean {
     return this.#lastZxid === null && !this.#quarantine.isMarked;
   }
@@ -268,7 +267,7 @@ export class Storage {
   }
 
   /**
-   * Makes all transactions appended so far durable, with one write and one sync. Transactions
+   * Makes all transactions appended so far durable, with one write and one fsync. Transactions
    * appended meanwhile wait for the next call. A call made during another one runs after it.
    * @throws StorageError `no-space` when the disk is full: unwritten transactions are kept, and the
    * next call tries again. Any other error is final: the server must not acknowledge anything
@@ -296,7 +295,7 @@ export class Storage {
       const snapshots = await this.#snapshots.list();
       if (!snapshots.some((snapshot) => snapshot.zxid <= zxid)) {
         const file = this.#folders.snapshots.path;
-        const message = `Cannot truncate to ${formatHex(zxid)}: no snapshot in '${file}' is so old`;
+        const message = `Cannot truncate to ${formatHex(zxid)}: no older snapshot in '${file}'`;
         throw new StorageError("missing-snapshot", message, { file });
       }
       await this.#keeper.letGo();
@@ -436,7 +435,7 @@ export class Storage {
     });
   }
 
-  /** Waits for running operations, syncs pending transactions, and unlocks the folders. */
+  /** Waits for running operations, fsyncs pending transactions, and unlocks the directories. */
   async close(): Promise<void> {
     if (this.#isClosed) return;
     this.#isClosed = true;
@@ -447,7 +446,7 @@ export class Storage {
       // Transactions that the full disk did not take were never durable, and so never acknowledged.
       if (!isOutOfSpace(error)) throw error;
       const bytes = this.#log.pendingBytes;
-      this.#options.logger.warn("Closed on a full disk: the last writes are dropped", { bytes });
+      this.#options.logger.warn("Disk full at shutdown: dropping unacknowledged writes", { bytes });
     } finally {
       await this.#keeper.close();
       await this.#log.abandon().finally(() => this.#folders.unlock());

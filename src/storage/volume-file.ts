@@ -1,7 +1,7 @@
 /**
- * The file `volume.json` in the snapshots' folder: the disk's volume record, in the format of
+ * The file `volume.json` in the snapshots' directory: the disk's volume record, in the format of
  * `src/wire/volume-record.ts`. The file is replaced as a whole. It describes only the data in its
- * folder, so it is right that both disappear together when somebody empties the folder.
+ * directory, so it is right that both disappear together when somebody empties the directory.
  */
 import { WireError, formatVolumeRecord, parseVolumeRecord } from "../wire/index.ts";
 import type { VolumeRecord } from "../wire/index.ts";
@@ -31,7 +31,7 @@ export async function readVolumeRecord(
   } catch (error) {
     if (!(error instanceof WireError)) throw error;
     const file = folder.fileOf(VOLUME_NAME);
-    const message = `Cannot read '${file}': it is no record of an ensemble's volume`;
+    const message = `Cannot read '${file}': invalid volume record`;
     throw new StorageError("corrupt-volume", message, { file, cause: error });
   }
 }

@@ -58,7 +58,7 @@ describe.each(Object.entries(mistakes))("%s", (_, mistake) => {
     } else await appendAll(storage, [11n]);
     await storage.close();
     expect(logger.warnings.map(({ message }) => message)).toEqual([
-      "Files that the next start needs were deleted or replaced",
+      "Files required for the next start were deleted or replaced",
     ]);
     const { state, target } = await recoverFrom(folder, { lostLog: "refuse" });
     expect(target.zxids).toEqual(range(4n, 11n));

@@ -48,7 +48,7 @@ describe("A failed sync", () => {
     files.failing = null;
     const asked = files.asked.length;
     await expect(storage.sync()).rejects.toMatchObject(syncFailed);
-    expect(() => storage.append(runOf(payloadOf(3n)))).toThrow("nobody knows");
+    expect(() => storage.append(runOf(payloadOf(3n)))).toThrow("may not be durable");
     expect(storage.failure).toMatchObject(syncFailed);
     await storage.close();
     expect(files.asked.length).toBe(asked);

@@ -157,7 +157,7 @@ describe("recover() after a crash", () => {
     expect(logger.warnings).toEqual([
       {
         message: "Torn tail of a transaction log",
-        fields: { file, offset: ends[2], reason: "record ends past the file" },
+        fields: { file, offset: ends[2], reason: "record extends past end of file" },
       },
     ]);
   });

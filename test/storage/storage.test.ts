@@ -478,7 +478,7 @@ test("a slow sync is logged", async () => {
   const storage = await freshStorage(temporaryFolder(), { logger, fsyncWarningThresholdMs: 0 });
   await appendAll(storage, [1n]);
   expect(logger.warnings.map(({ message }) => message)).toEqual([
-    "Sync of the transaction log was slow",
+    "Fsync of the transaction log was slow",
   ]);
   expect(storage.stats.lastSyncMs).toBeGreaterThan(0);
 });

@@ -92,7 +92,7 @@ describe("recovery refuses to start, and names", () => {
     [
       "a folder in other letters",
       (folder) => renameSync(path.join(folder, "version-2"), path.join(folder, "Version-2")),
-      "Version-2'; name that folder version-2",
+      "Version-2'; rename it to version-2",
     ],
     [
       "a data folder further down",
@@ -100,7 +100,7 @@ describe("recovery refuses to start, and names", () => {
         mkdirSync(path.join(folder, "data"));
         renameSync(path.join(folder, "version-2"), path.join(folder, "data/version-2"));
       },
-      "/data': is that the folder to set as dataDir",
+      "/data' does. Check the dataDir",
     ],
     [
       "a snapshot that the log needs",
@@ -126,7 +126,7 @@ describe("recovery refuses to start, and names", () => {
 
   test("the data folder, when the given folder is version-2 itself", async () => {
     const folder = await dataFolder();
-    const advice = `the folder to set as dataDir or dataLogDir is '${folder}'`;
+    const advice = `set dataDir or dataLogDir to '${folder}'`;
     await expect(recoverFrom(path.join(folder, "version-2"))).rejects.toThrow(advice);
     expect((await recoverFrom(folder)).state.lastZxid).toBe(6n);
   });
@@ -153,14 +153,14 @@ test.each<[string, (folder: string) => void, string]>([
   [
     "data that was put aside",
     (folder) => renameSync(path.join(folder, "version-2"), path.join(folder, "version-2.bak")),
-    "The server begins without data, though there may be some beside its folder",
+    "Starting with no data, but a sibling directory may contain some",
   ],
   [
     "logs that may be in another folder",
     (folder) => {
       for (const name of ["log.1", "log.4"]) rmSync(fileIn(folder, name));
     },
-    "A snapshot without any transaction log: was there a dataLogDir?",
+    "Found a snapshot but no transaction log: check dataLogDir",
   ],
   [
     "trusted logs that are not complete",

@@ -11,9 +11,9 @@ import type { DiskKeys } from "./disk-keys.ts";
 import { encryptedKind } from "./encrypted-header.ts";
 
 /**
- * Writes the plain form of `file` to the new file `target`, and syncs it. A torn tail of a log is
+ * Writes the plain form of `file` to the new file `target`, and fsyncs it. A torn tail of a log is
  * left out. A file that is not encrypted is copied.
- * @throws StorageError, also for a damaged file. A part of `target` may exist then.
+ * @throws StorageError, also for a corrupt file. A part of `target` may exist then.
  */
 export async function decryptFile(file: string, target: string, keys: DiskKeys): Promise<void> {
   if (encryptedKind(await readFile(nodeFiles, file, readHead)) === "log") {
@@ -28,7 +28,7 @@ export async function decryptFile(file: string, target: string, keys: DiskKeys):
     });
   } catch (error) {
     if (!(error instanceof WireError)) throw error;
-    throw new StorageError("corrupt-snapshot", `'${file}' is damaged: ${error.message}`, { file });
+    throw new StorageError("corrupt-snapshot", `'${file}' is corrupt: ${error.message}`, { file });
   }
 }
 

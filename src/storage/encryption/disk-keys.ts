@@ -1,7 +1,7 @@
 /**
  * The keys with which a server's files are read and written. A key is known by its id, which is
  * computed from the key and is no secret. So a wrong key can never pass for the right one, and make
- * good files look damaged.
+ * good files look corrupt.
  */
 import { createSecretKey, hkdfSync, type KeyObject } from "node:crypto";
 import { StorageError } from "../storage-error.ts";

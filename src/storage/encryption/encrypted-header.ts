@@ -10,7 +10,7 @@
  * | 48 | 4 | Adler-32 of the bytes before |
  *
  * Each file has its own key, which HKDF derives from the user's key and the header. The checksum
- * distinguishes a damaged id from the id of a missing key.
+ * distinguishes a corrupt id from the id of a missing key.
  */
 import { createSecretKey, hkdfSync, randomFillSync, type KeyObject } from "node:crypto";
 import { adler32 } from "../../wire/index.ts";
@@ -63,7 +63,7 @@ export function fileKeyOf(file: string, head: Buffer, keys: DiskKeys): KeyObject
   if (id === null) return null;
   const format = head.readUInt32BE(FORMAT_AT);
   if (format !== DATA_FORMAT) {
-    const reason = `it has data format ${format}, and this version knows 1 and ${DATA_FORMAT}`;
+    const reason = `it has data format ${format}, but this version supports 1 and ${DATA_FORMAT}`;
     throw new StorageError("unknown-format", `Cannot read '${file}': ${reason}`, { file });
   }
   const key = findKey(keys, id);

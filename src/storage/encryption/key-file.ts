@@ -31,7 +31,7 @@ export function readKeyFile(keyFile: string | undefined): DiskKeys {
   if (keyFile === undefined) return noKeys;
   try {
     const keys = parseKeys(readUserText(keyFile), keyFile);
-    // A power failure must not take a new key away, and leave the writes that need it.
+    // Otherwise a power failure could lose a new key but keep the writes that need it.
     syncUserFile(keyFile);
     return keys;
   } catch (error) {
@@ -47,7 +47,7 @@ export function parseKeys(text: string, keyFile: string): DiskKeys {
     const word = line.replace(/#.*/u, "").trim();
     if (word === "") continue;
     if (!HEXADECIMAL.test(word) && !BASE64.test(word)) {
-      const found = `found another text of ${word.length} characters`;
+      const found = `found an invalid value of ${word.length} characters`;
       throw badKeyFile(keyFile, `${keyFile}:${index + 1}: expected ${EXPECTED}, ${found}`);
     }
     all.push(diskKeyOf(Buffer.from(word, HEXADECIMAL.test(word) ? "hex" : "base64")));

@@ -62,7 +62,7 @@ export class KeyRing implements DiskKeys {
       try {
         this.#needed = await findNeededKeys(this.#folders);
       } catch (error) {
-        this.#logger.warn("The files of each key cannot be counted", { error });
+        this.#logger.warn("Failed to count files by encryption key", { error });
       }
     });
     return this.#counting;
@@ -74,7 +74,7 @@ export class KeyRing implements DiskKeys {
    */
   replace(keys: DiskKeys): void {
     refuseMissingKeys(this.#needed, keys);
-    // A file with this key may be under way, and not counted yet.
+    // A file with this key may be in flight, and not counted yet.
     const id = this.writing?.id;
     if (id !== undefined && findKey(keys, id) === undefined) {
       const message = `'${keys.keyFile ?? ""}' lacks the key ${id}, which encrypts new files`;
@@ -85,7 +85,7 @@ export class KeyRing implements DiskKeys {
   }
 
   #report(): void {
-    this.#logger.info("Keys for the disk loaded", {
+    this.#logger.info("Disk encryption keys loaded", {
       newFiles: this.writing?.id ?? "plain",
       filesByKey: Object.fromEntries(this.fileCounts),
     });

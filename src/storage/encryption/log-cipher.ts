@@ -4,8 +4,8 @@
  * like a plain one.
  *
  * The nonce is the record's offset in the file. No offset gets two different records: a record is
- * encrypted once, a retry writes the same bytes, and nobody appends to a file that was cut or that
- * another process began.
+ * encrypted once, a retry writes the same bytes, and nobody appends to a file that was truncated or
+ * that another process began.
  */
 import { NONCE_BYTES, openBytes, sealBytes, type OpenedBytes } from "../../system/files/index.ts";
 import { LOG_HEADER_BYTES, encodeLogHeader } from "../log/log-format.ts";

@@ -17,13 +17,13 @@ export interface NeededKey {
   readonly keyId: string | null;
 }
 
-/** Returns what the files need that a server may read. @throws StorageError */
+/** Returns the keys needed by the files that a server may read. @throws StorageError */
 export function findNeededKeys(folders: readonly Folder[]): Promise<NeededKey[]> {
   return findIn(folders, (name) => isHistoryFile(name) && !name.startsWith("damaged-"));
 }
 
 /**
- * Returns what all files in the data folders need, also those that were set aside.
+ * Returns what all files in the data directories need, also those that were set aside.
  * @throws StorageError
  */
 export async function listNeededKeys(dataFolders: readonly string[]): Promise<NeededKey[]> {
@@ -46,7 +46,7 @@ export function refuseMissingKeys(needed: readonly NeededKey[], keys: DiskKeys):
   if (lines.size > 0) throw new StorageError("missing-key", [...lines.values()].join("\n"));
 }
 
-/** Returns what the wanted files in these folders need. @throws StorageError */
+/** Returns what the wanted files in these directories need. @throws StorageError */
 export async function findIn(
   folders: readonly Folder[],
   isWanted: (name: string) => boolean,
@@ -57,7 +57,7 @@ export async function findIn(
       const file = folder.fileOf(name);
       const head = await readFile(folder.files, file, readHead).catch(emptyIfPurged);
       const keyId = keyIdOf(head);
-      // A file with a torn or damaged header is neither: no key helps to read it.
+      // A file with a torn or corrupt header is neither: no key helps to read it.
       if (keyId !== null || isPlain(head)) needed.push({ file, keyId });
     }
   }

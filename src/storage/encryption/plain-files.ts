@@ -1,4 +1,4 @@
-/** Searches a server's folders for data that is not encrypted, also where it was set aside. */
+/** Searches a server's directories for data that is not encrypted, also where it was set aside. */
 import type { Dirent } from "node:fs";
 import { readdir, realpath, stat } from "node:fs/promises";
 import path from "node:path";
@@ -7,7 +7,7 @@ import { Folder } from "../folders/folder.ts";
 import { nodeFiles } from "../folders/node-files.ts";
 import { findIn } from "./needed-keys.ts";
 
-/** The folders may be those of a whole disk. */
+/** Bounds the search, because a data directory may be the root of a disk. */
 const FOLDERS_MAX = 1000;
 
 const HISTORY_NAME = /(?:^|-)(?:log|snapshot)\.[0-9a-f]/u;
@@ -30,7 +30,7 @@ export async function findPlainFiles(roots: readonly string[]): Promise<PlainFil
   let problem: string | null = null;
   for (const folder of queue) {
     if (seen.size === FOLDERS_MAX) {
-      problem ??= `there are more than ${FOLDERS_MAX} folders`;
+      problem ??= `there are more than ${FOLDERS_MAX} directories`;
       break;
     }
     try {

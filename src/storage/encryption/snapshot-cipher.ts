@@ -29,7 +29,7 @@ export async function* encryptSnapshot(
 
 /**
  * Yields the plain file for the bytes of an encrypted one.
- * @throws WireError when it is damaged; StorageError `missing-key` or `unknown-format`.
+ * @throws WireError when it is corrupt; StorageError `missing-key` or `unknown-format`.
  */
 export async function* decryptSnapshot(
   file: string,

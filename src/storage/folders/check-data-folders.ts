@@ -1,4 +1,4 @@
-/** Checks whether a server could use its data folders, without changing them. */
+/** Checks whether a server could use its data directories, without changing them. */
 import { constants } from "node:fs";
 import { access } from "node:fs/promises";
 import path from "node:path";
@@ -16,7 +16,7 @@ import { refuseHalfSwitched } from "./switch-guard.ts";
 
 type Folders = Pick<StorageOptions, "dataDir" | "dataLogDir" | "createFolders" | "keys">;
 
-/** @throws StorageError as `Storage.open` does for folders that it cannot use. */
+/** @throws StorageError as `Storage.open` does for directories that it cannot use. */
 export async function checkDataFolders(options: Folders): Promise<void> {
   const given = new Set([path.resolve(options.dataDir), path.resolve(options.dataLogDir)]);
   for (const folder of given) {
@@ -30,7 +30,7 @@ export async function checkDataFolders(options: Folders): Promise<void> {
     let nearest = versioned;
     while (!(await nodeFiles.exists(nearest))) nearest = path.dirname(nearest);
     try {
-      // The trailing dot makes it an error, too, if there is a file in place of the folder.
+      // The trailing dot makes it an error, too, if there is a file in place of the directory.
       await access(`${nearest}/.`, constants.W_OK);
     } catch (error) {
       throw StorageError.from(error, "write to", nearest);

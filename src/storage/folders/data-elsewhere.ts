@@ -1,6 +1,6 @@
 /**
- * Finds data outside a server's own folders when those hold little or nothing. If this can only be
- * a mistake, the start is refused. It may also be intended: somebody moved `version-2` away to
+ * Finds data outside a server's own directories when those hold little or nothing. If this can only
+ * be a mistake, the start is refused. It may also be intended: somebody moved `version-2` away to
  * begin without data, or restored only a snapshot. In that case a warning names the data that is
  * not used.
  */
@@ -13,10 +13,10 @@ import type { Folder } from "./folder.ts";
 
 /**
  * Looks for the data of a `dataDir` or `dataLogDir` that has no `version-2`. The data may be one
- * folder further down, as after a copy into an existing folder. The folder may also be there with
- * capital letters in its name.
+ * directory further down, as after a copy into an existing directory. The directory may also be
+ * there with capital letters in its name.
  *
- * @param given - the folders in the server's settings.
+ * @param given - the directories in the server's settings.
  * @throws StorageError `misplaced-files`
  */
 export async function refuseDataBelow(
@@ -28,7 +28,7 @@ export async function refuseDataBelow(
   const renamed = names.find((name) => name.toLowerCase() === VERSION_FOLDER);
   if (renamed !== undefined && (await holdsHistory(files, path.join(folder, renamed)))) {
     const file = path.join(folder, renamed);
-    const message = `Cannot start: the data is in '${file}'; name that folder ${VERSION_FOLDER}`;
+    const message = `Cannot start: the data is in '${file}'; rename it to ${VERSION_FOLDER}`;
     throw new StorageError("misplaced-files", message, { file });
   }
   for (const name of new Set(["data", path.basename(folder)])) {
@@ -37,15 +37,15 @@ export async function refuseDataBelow(
     if (!(await holdsHistory(files, path.join(below, VERSION_FOLDER)))) continue;
     throw new StorageError(
       "misplaced-files",
-      `Cannot start: there is no data in '${folder}', but in '${below}': is that the folder to ` +
-        "set as dataDir or dataLogDir? To begin without data, create " +
+      `Cannot start: '${folder}' has no data, but '${below}' does. Check the ` +
+        "dataDir and dataLogDir settings. To start without data, create " +
         `'${path.join(folder, VERSION_FOLDER)}'`,
       { file: below },
     );
   }
 }
 
-/** Warns of data that a start from the `version-2` folders in `searched` may have missed. */
+/** Warns of data that a start from the `version-2` directories in `searched` may have missed. */
 export async function warnOfDataElsewhere(
   searched: readonly Folder[],
   found: {
@@ -57,7 +57,7 @@ export async function warnOfDataElsewhere(
 ): Promise<void> {
   if (searched.length > 0 && found.snapshotZxid > 0n && found.logCount === 0) {
     const folder = searched.at(-1)?.path;
-    logger.warn("A snapshot without any transaction log: was there a dataLogDir?", { folder });
+    logger.warn("Found a snapshot but no transaction log: check dataLogDir", { folder });
   }
   if (found.snapshotZxid >= 0n || found.lastZxid > 0n) return;
   for (const { files, path: versioned } of searched) {
@@ -66,7 +66,7 @@ export async function warnOfDataElsewhere(
       (name) => name !== VERSION_FOLDER && name.toLowerCase().startsWith(VERSION_FOLDER),
     );
     if (others.length === 0) continue;
-    logger.warn("The server begins without data, though there may be some beside its folder", {
+    logger.warn("Starting with no data, but a sibling directory may contain some", {
       folder: versioned,
       others: others.join(", "),
     });
@@ -79,7 +79,7 @@ async function holdsHistory(files: FileOps, folder: string): Promise<boolean> {
   return parseLogNames(names).length + parseSnapshotNames(names).length > 0;
 }
 
-/** Returns the names in a folder; none when it does not exist. */
+/** Returns the names in a directory; none when it does not exist. */
 async function namesIn(files: FileOps, folder: string): Promise<string[]> {
   return files.list(folder).catch(() => []);
 }

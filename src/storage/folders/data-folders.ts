@@ -1,7 +1,7 @@
 /**
- * Prepares the two `version-2` folders when a storage is opened. They are created if necessary and
- * locked against other servers. The leftovers of interrupted writes are removed. Logs and snapshots
- * in the wrong folder are an error.
+ * Prepares the two `version-2` directories when a storage is opened. They are created if necessary
+ * and locked against other servers. The leftovers of interrupted writes are removed. Logs and
+ * snapshots in the wrong directory are an error.
  */
 import path from "node:path";
 import type { Logger } from "../../base/index.ts";
@@ -18,16 +18,16 @@ import { nodeFiles } from "./node-files.ts";
 import { refuseStrayFilesBeside } from "./stray-files.ts";
 import { refuseHalfSwitched } from "./switch-guard.ts";
 
-/** The folders of one server, locked. */
+/** The directories of one server, locked. */
 export interface DataFolders {
   /** Snapshots and epochs. */
   readonly snapshots: Folder;
   /** The transaction log; the same object as `snapshots` if `dataLogDir` is `dataDir`. */
   readonly logs: Folder;
-  /** The keys of both folders; null without a key file. */
+  /** The keys of both directories; null without a key file. */
   readonly keyRing: KeyRing | null;
   /**
-   * Creates and locks the folders again after something was deleted.
+   * Creates and locks the directories again after something was deleted.
    * @throws StorageError `missing-folder` if a volume is no longer mounted; `locked`.
    */
   reclaim(): Promise<void>;
@@ -98,14 +98,14 @@ function reclaimer(folders: ReadonlySet<Folder>, lockAgain: () => Promise<void>)
     }));
 }
 
-/** Returns the device that has the folder, or would get it. */
+/** Returns the device that has the directory, or would get it. */
 function deviceBelow({ files, path: folder }: Folder): number | undefined {
   try {
     const parent = path.dirname(folder);
     const device = files.deviceOf?.(folder);
     return device ?? (parent === folder ? undefined : deviceBelow(new Folder(files, parent)));
   } catch (error) {
-    throw StorageError.from(error, "examine", folder);
+    throw StorageError.from(error, "stat", folder);
   }
 }
 
@@ -123,11 +123,11 @@ async function checkFolders(snapshots: Folder, logs: Folder): Promise<void> {
   }
 }
 
-/** Logs a warning for the first folder that cannot be synced. */
+/** Logs a warning for the first directory that cannot be fsynced. */
 async function warnOfUnsynced(folders: ReadonlySet<Folder>, logger: Logger): Promise<void> {
   for (const folder of folders) {
     if (await folder.sync()) continue;
-    logger.warn("This file system cannot sync folders: a loss of power may undo new files", {
+    logger.warn("This file system cannot fsync directories: a power failure may lose new files", {
       folder: folder.path,
     });
     return;
@@ -138,13 +138,13 @@ function refuseMisplaced(folder: Folder, what: string, count: number): void {
   if (count === 0) return;
   throw new StorageError(
     "misplaced-files",
-    `Cannot use '${folder.path}': it holds ${what}, which belong to the other one of dataDir and ` +
-      "dataLogDir; move them there",
+    `Cannot use '${folder.path}': it holds ${what}. Move snapshots to dataDir, and logs to ` +
+      "dataLogDir",
     { file: folder.path },
   );
 }
 
-/** @throws StorageError when the folder does not exist, because it must not be created. */
+/** @throws StorageError when the directory does not exist, because it must not be created. */
 export async function refuseMissing(files: FileOps, folder: string): Promise<void> {
   if (await files.exists(folder)) return;
   const message = `Cannot use '${folder}': it is missing, and 'datadir.autocreate' is false`;

@@ -1,13 +1,13 @@
 /**
- * The names of files in a `version-2` folder, as in ZooKeeper. `log.<zxid>` is named after its
+ * The names of files in a `version-2` directory, as in ZooKeeper. `log.<zxid>` is named after its
  * first transaction, `snapshot.<zxid>` after the last transaction that it is sure to hold. Zxids
- * are in hexadecimal without leading zeros. Snapshots that are unfinished, damaged or about to
+ * are in hexadecimal without leading zeros. Snapshots that are unfinished, corrupt or about to
  * replace a history have other names.
  */
 
 import type { SnapshotCompression } from "../snapshots/snapshot-compression.ts";
 
-/** The folder inside `dataDir` and `dataLogDir` that holds this format's files. */
+/** The directory inside `dataDir` and `dataLogDir` that holds this format's files. */
 export const VERSION_FOLDER = "version-2";
 
 /** A log file or snapshot by its name. */
@@ -53,7 +53,7 @@ export function installedSnapshotName(
   return `installed-${snapshotFileName(zxid, compression)}`;
 }
 
-/** Returns the name under which a damaged snapshot is kept. */
+/** Returns the name under which a corrupt snapshot is kept. */
 export function damagedSnapshotName(snapshot: SnapshotFile): string {
   return `damaged-${snapshotFileName(snapshot.zxid, snapshot.compression)}`;
 }
@@ -85,7 +85,7 @@ export function parseLogNames(names: readonly string[]): NamedFile[] {
   return parseNames(names, /^log\.([0-9a-f]{1,16})$/i);
 }
 
-/** Returns the damaged snapshots among `names`, oldest first. */
+/** Returns the corrupt snapshots among `names`, oldest first. */
 export function parseDamagedNames(names: readonly string[]): NamedFile[] {
   return parseNames(names, /^damaged-snapshot\.([0-9a-f]{1,16})(?:\.(?:gz|snappy))?$/i);
 }

@@ -1,4 +1,4 @@
-/** Locks a data folder against a second server. Failures are `StorageError`s. */
+/** Locks a data directory against a second server. Failures are `StorageError`s. */
 import path from "node:path";
 import { FolderInUseError, holderOf, lockFolder } from "../../system/files/index.ts";
 import { StorageError } from "../storage-error.ts";
@@ -6,7 +6,7 @@ import type { HeldLock } from "./file-ops.ts";
 
 const LOCK_NAME = "ensemble.lock";
 
-/** The file of the lock that stays when its holder ends. */
+/** The lock's guard file, which remains after the holder exits. */
 export const LOCK_GUARD_NAME = `${LOCK_NAME}.guard`;
 
 /**
@@ -21,7 +21,7 @@ export async function lockDataFolder(folder: string): Promise<HeldLock> {
   } catch (error) {
     if (!(error instanceof FolderInUseError)) throw StorageError.from(error, "lock", folder);
     const who = error.pid === null ? "" : `, process ${error.pid}`;
-    const hint = error.isByFile ? `. If the folder is a copy, remove its '${LOCK_NAME}'` : "";
+    const hint = error.isByFile ? `. If the directory is a copy, remove its '${LOCK_NAME}'` : "";
     const message = `Cannot use '${folder}': another server is running on it${who}${hint}`;
     throw new StorageError("locked", message, { file });
   }

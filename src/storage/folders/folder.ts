@@ -1,8 +1,8 @@
 /**
- * A folder of the storage, with changes that survive a power failure. A file's bytes are synced
- * before its name, and a changed name is durable only after its folder has been synced, too. This
- * code is for rare operations; the log has its own, shorter path (`log-file-writer.ts`). Failures
- * are `StorageError`s that name the operation and the file.
+ * A directory of the storage, with changes that survive a power failure. A file's bytes are fsynced
+ * before its name, and a changed name is durable only after its directory has been fsynced, too.
+ * This code is for rare operations; the log has its own, shorter path (`log-file-writer.ts`).
+ * Failures are `StorageError`s that name the operation and the file.
  */
 import path from "node:path";
 import { errnoOf } from "../../base/index.ts";
@@ -17,7 +17,7 @@ export type TextWriter = Pick<Folder, "replaceText">;
 /** With these errors a directory was not opened, so no fsync has failed or lost anything. */
 const OPEN_ERRORS = new Set<string | undefined>(["ENOENT", "EMFILE", "ENFILE"]);
 
-/** One folder of some file system. */
+/** One directory of some file system. */
 export class Folder {
   readonly files: FileOps;
   /** Absolute. */
@@ -31,19 +31,19 @@ export class Folder {
     this.keys = keys;
   }
 
-  /** Returns the absolute path of a file in this folder. */
+  /** Returns the absolute path of a file in this directory. */
   fileOf(name: string): string {
     return path.join(this.path, name);
   }
 
-  /** Returns a folder inside this one. */
+  /** Returns a directory inside this one. */
   within(name: string): Folder {
     return new Folder(this.files, this.fileOf(name), this.keys);
   }
 
-  /** Creates the folder and its missing parents, and makes their names durable. */
+  /** Creates the directory and its missing parents, and makes their names durable. */
   async create(): Promise<void> {
-    // Node's recursive mkdir never ends in a folder that accepts no new ones, such as /proc.
+    // Node's recursive mkdir never ends in a directory that accepts no new ones, such as /proc.
     if (await this.files.exists(this.path)) return;
     const parent = new Folder(this.files, path.dirname(this.path));
     if (parent.path !== this.path) await parent.create();
@@ -51,7 +51,7 @@ export class Folder {
       await this.files.createFolder(this.path);
     } catch (error) {
       if (errnoOf(error) === "EEXIST") return;
-      throw StorageError.from(error, "create folder", this.path);
+      throw StorageError.from(error, "create directory", this.path);
     }
     await parent.sync();
   }
@@ -60,14 +60,14 @@ export class Folder {
     try {
       return await this.files.list(this.path);
     } catch (error) {
-      throw StorageError.from(error, "list folder", this.path);
+      throw StorageError.from(error, "list directory", this.path);
     }
   }
 
   /**
    * Makes created, renamed and removed names durable. Returns false when the file system cannot
-   * sync folders, as with some shared folders. Names are then only as durable as that file system
-   * makes them.
+   * fsync directories, as with some shared directories. Names are then only as durable as that file
+   * system makes them.
    */
   async sync(): Promise<boolean> {
     try {
@@ -75,7 +75,7 @@ export class Folder {
       return true;
     } catch (error) {
       if (cannotSyncFolder(error)) return false;
-      if (OPEN_ERRORS.has(errnoOf(error))) throw StorageError.from(error, "sync", this.path);
+      if (OPEN_ERRORS.has(errnoOf(error))) throw StorageError.from(error, "fsync", this.path);
       throw StorageError.ofSync(error, this.path);
     }
   }
@@ -101,7 +101,7 @@ export class Folder {
     }
   }
 
-  /** Durably renames a file. Its bytes must have been synced before. */
+  /** Durably renames a file. Its bytes must have been fsynced before. */
   async rename(from: string, to: string): Promise<void> {
     try {
       await this.files.rename(this.fileOf(from), this.fileOf(to));
@@ -141,10 +141,10 @@ export class Folder {
     }
   }
 
-  /** Durably cuts a file to a length of `bytes`. */
+  /** Durably truncates a file to a length of `bytes`. */
   async cut(name: string, bytes: number): Promise<void> {
     const file = this.fileOf(name);
-    await useFile(this.files, { file, mode: "update", doing: "cut" }, async (opened) => {
+    await useFile(this.files, { file, mode: "update", doing: "truncate" }, async (opened) => {
       await opened.truncate(bytes);
       await syncFile(opened, file);
     });
@@ -184,14 +184,14 @@ export async function useFile<T>(
 }
 
 /**
- * Syncs a file that the caller writes again as a whole if the sync fails.
+ * Fsyncs a file that the caller writes again as a whole if the fsync fails.
  * @throws StorageError `no-space`, or `sync-failed` for any other reason.
  */
 export async function syncFile(opened: OpenedFile, file: string): Promise<void> {
   try {
     await opened.sync();
   } catch (error) {
-    const failure = StorageError.from(error, "sync", file);
+    const failure = StorageError.from(error, "fsync", file);
     throw isOutOfSpace(failure) ? failure : StorageError.ofSync(error, file);
   }
 }

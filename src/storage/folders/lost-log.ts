@@ -2,10 +2,12 @@
  * Notices at a start that logs were deleted, or that a `dataLogDir` was lost or is not mounted. The
  * snapshots still look like a whole history, but lack what the server has acknowledged since. There
  * are two signs. A running server notes its newest log beside the snapshots, which is proof. And
- * every server, also an Apache one, creates `version-2` in both folders before its first snapshot.
+ * every server, also an Apache one, creates `version-2` in both directories before its first
+ * snapshot.
  *
- * The folder that takes the lost one's place gets an identity, which the `dataDir` has too. So the
- * former folder counts as a loss as well if it comes back, because it lacks the writes in between.
+ * The directory that takes the lost one's place gets an identity, which the `dataDir` has too. So
+ * the former directory counts as a loss as well if it comes back, because it lacks the writes in
+ * between.
  */
 import { randomUUID } from "node:crypto";
 import path from "node:path";
@@ -29,7 +31,7 @@ export const NEWEST_LOG_NAME = "newestLog";
 const NOTE_BYTES_MAX = 128;
 const notePattern = /^\{"version":1,"first":"(0x[0-9a-f]+)","last":"(0x[0-9a-f]+)"\}\n$/u;
 
-/** Returns the note that the log which begins with `first` has transactions up to `last`. */
+/** Returns the record that the log starting at `first` has transactions up to `last`. */
 export function formatNewestLog(first: bigint, last: bigint): string {
   return `${JSON.stringify({ version: 1, first: formatHex(first), last: formatHex(last) })}\n`;
 }
@@ -51,7 +53,7 @@ async function findDeletedLog(options: Folders): Promise<string | null> {
   return logs.fileOf(logFileName(first));
 }
 
-/** A restore skips at least so many epochs. */
+/** A restore skips at least this many epochs. */
 const RESTORED_EPOCH_MIN = 1000;
 
 /** Whether there are snapshots whose transaction log is gone. @throws StorageError */
@@ -61,7 +63,7 @@ export async function hasLostLog(options: Folders): Promise<boolean> {
   if (snapshots.path === logs.path || !(await files.exists(snapshots.path))) return false;
   const names = await snapshots.names();
   const found = parseSnapshotNames(names);
-  // Logs in the wrong folder are not lost, and have their own error.
+  // Logs in the wrong directory are not lost, and have their own error.
   if (found.length === 0 || parseLogNames(names).length > 0) return false;
   if (await files.exists(logs.path)) {
     if (!names.includes(LOG_FOLDER_ID_NAME)) return false;
@@ -73,7 +75,7 @@ export async function hasLostLog(options: Folders): Promise<boolean> {
 
 /**
  * Marks the disk of a member as incomplete if its log is lost. The `dataDir` must be locked, and
- * the log's folder not created yet. Returns what remains to do once that is created and locked.
+ * the log's directory not created yet. Returns what remains to do once that is created and locked.
  * @throws StorageError `missing-log` for the only voter.
  */
 export async function settleLostLog(options: StorageOptions): Promise<() => Promise<void>> {
@@ -126,8 +128,8 @@ export async function settleLostLog(options: StorageOptions): Promise<() => Prom
 
 function missingLog(file: string, dataDir: string): StorageError {
   const message =
-    `Cannot start: the transaction log '${file}' is gone, and no other server has its writes. ` +
-    "Put it back, mount its volume, or restore a backup. To go on without these writes, create " +
+    `Cannot start: the transaction log '${file}' is missing, and no other server has its data. ` +
+    "Put it back, mount its volume, or restore a backup. To accept the data loss, create " +
     `the file '${path.resolve(dataDir, "initialize")}'`;
   return new StorageError("missing-log", message, { file });
 }

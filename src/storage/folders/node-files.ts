@@ -37,7 +37,7 @@ export const nodeFiles: FileOps = {
     try {
       return pathExists(file);
     } catch (error) {
-      throw StorageError.from((error as Error).cause, "examine", file);
+      throw StorageError.from((error as Error).cause, "stat", file);
     }
   },
   deviceOf: (file) => fs.statSync(file, { throwIfNoEntry: false })?.dev,

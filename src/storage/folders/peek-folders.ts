@@ -1,6 +1,6 @@
 /**
- * Reads what is known about a server's folders before the server starts, for the code that writes
- * its configuration. Nothing is locked or changed, and the history is not read.
+ * Reads what is known about a server's directories before the server starts, for the code that
+ * writes its configuration. Nothing is locked or changed, and the history is not read.
  */
 import path from "node:path";
 import type { VolumeRecord } from "../../wire/index.ts";
@@ -11,15 +11,15 @@ import { isLeftover, VERSION_FOLDER } from "./file-names.ts";
 import { Folder } from "./folder.ts";
 import { nodeFiles } from "./node-files.ts";
 
-/** The state of a server's folders before it starts. */
+/** The state of a server's directories before it starts. */
 export interface FoldersAtRest {
-  /** Whether no server has ever used these folders. */
+  /** Whether no server has ever used these directories. */
   readonly isUnused: boolean;
   /** The configuration that the server last knew to be in force, as text; null if it knew none. */
   readonly activeConfig: string | null;
 }
 
-/** @throws StorageError when the folders cannot be read. */
+/** @throws StorageError when the directories cannot be read. */
 export async function peekFolders(
   options: Pick<StorageOptions, "dataDir" | "dataLogDir">,
 ): Promise<FoldersAtRest> {

@@ -1,9 +1,9 @@
 /**
- * Finds stray files: parts of a history that no server reads. People or their tools may have
- * renamed or compressed them, or put them beside `version-2` or into a folder inside it. A server
- * that ignored them would serve an older tree, or an empty one. The start is therefore refused when
- * a stray file has newer data than was recovered. Copies of files that are read, and the leftovers
- * of a crash, do not count as stray.
+ * Finds stray files: parts of a history that no server reads. Users or their tools may have
+ * renamed or compressed them, or put them beside `version-2` or into a directory inside it. A
+ * server that ignored them would serve an older tree, or an empty one. The start is therefore
+ * refused when a stray file has newer data than was recovered. Copies of files that are read, and
+ * the leftovers of a crash, do not count as stray.
  */
 import path from "node:path";
 import { isMissingKey } from "../encryption/disk-keys.ts";
@@ -17,9 +17,9 @@ import { Folder, readFile } from "./folder.ts";
 
 /** A log or snapshot that no server reads. */
 interface StrayFile {
-  /** The `version-2` folder in which it belongs. */
+  /** The `version-2` directory in which it belongs. */
   readonly home: Folder;
-  /** Where it is: in `home`, in the folder above it, or in a folder inside it. */
+  /** Where it is: in `home`, in the directory above it, or in a directory inside it. */
   readonly folder: Folder;
   readonly name: string;
   readonly kind: "log" | "snapshot";
@@ -51,7 +51,7 @@ export class StrayFiles {
     this.#strays = strays;
   }
 
-  /** Searches the given `version-2` folders, their parent folders, and the folders inside them. */
+  /** Searches the given `version-2` directories, their parents, and their subdirectories. */
   static async find(versioned: readonly Folder[]): Promise<StrayFiles> {
     let strays: StrayFile[] = [];
     const folders = new Map(versioned.map((folder) => [folder.path, folder]));
@@ -75,7 +75,8 @@ export class StrayFiles {
 }
 
 /**
- * Refuses stray files beside a `version-2` folder that does not exist: a new one would hide them.
+ * Rejects stray files beside a `version-2` directory that does not exist: a new one would hide
+ * them.
  * @throws StorageError `misplaced-files`
  */
 export async function refuseStrayFilesBeside(files: FileOps, versioned: string): Promise<void> {
@@ -84,7 +85,7 @@ export async function refuseStrayFilesBeside(files: FileOps, versioned: string):
 }
 
 /**
- * Refuses stray files of `version-2` folders that are newer than what was read from them.
+ * Rejects stray files of `version-2` directories that are newer than what was read from them.
  * @throws StorageError `misplaced-files`
  */
 export async function refuseStrayFiles(
@@ -154,7 +155,7 @@ async function identify(
       return { kind: content.kind, isCompressed: content.compression !== null };
     }
   } catch {
-    // This is a folder, or a file that a server could not read under another name either.
+    // This is a directory, or a file that a server could not read under another name either.
     return null;
   }
   // Files that other tools have compressed are recognised by their names.
@@ -198,7 +199,7 @@ function strayError(strays: readonly StrayFile[]): StorageError {
   });
   const more = strays.length > NAMES_MAX ? ` and ${strays.length - NAMES_MAX} more` : "";
   const list = `${names.join(", ")}${more}`;
-  const message = `Cannot start: newer data is in files that no server reads: ${list}`;
+  const message = `Cannot start: found newer data in misplaced or misnamed files: ${list}`;
   const [first] = strays;
   const details = first === undefined ? {} : { file: first.folder.fileOf(first.name) };
   return new StorageError("misplaced-files", `${message}; ${adviceFor(first)}`, details);
@@ -209,11 +210,11 @@ function adviceFor(stray: StrayFile | undefined): string {
   const { path: home } = stray?.home ?? { path: "" };
   if (folder === path.dirname(home)) {
     if (path.basename(folder) !== VERSION_FOLDER) return `move them to '${home}'`;
-    return `the folder to set as dataDir or dataLogDir is '${path.dirname(folder)}'`;
+    return `set dataDir or dataLogDir to '${path.dirname(folder)}'`;
   }
   if (folder !== home) return `move them to '${home}', or out of it to start without them`;
   return (
-    "unpack what is compressed and name each log.<zxid> or snapshot.<zxid>, or move them out of " +
-    "the folder to start without them"
+    "decompress them if needed and name each log.<zxid> or snapshot.<zxid>, or move them out of " +
+    "the directory to start without them"
   );
 }

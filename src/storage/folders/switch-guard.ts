@@ -1,6 +1,6 @@
 /**
- * The file that keeps servers out of their folders while a restore exchanges the files in them. It
- * has the name of the newest possible log, and is none, so ZooKeeper refuses to start with it too.
+ * The guard file that keeps servers from starting while a restore swaps their files. It is named
+ * like the newest possible log but is not a valid one, so ZooKeeper fails to start too.
  */
 import { StorageError } from "../storage-error.ts";
 import { logFileName } from "./file-names.ts";
@@ -8,7 +8,7 @@ import type { Folder } from "./folder.ts";
 
 export const SWITCH_GUARD_NAME = logFileName(2n ** 63n - 1n);
 
-/** @throws StorageError `misplaced-files` when the log's `version-2` folder has the guard. */
+/** @throws StorageError `misplaced-files` when the log's `version-2` directory has the guard. */
 export async function refuseHalfSwitched(logFolder: Folder): Promise<void> {
   const file = logFolder.fileOf(SWITCH_GUARD_NAME);
   if (!(await logFolder.files.exists(file))) return;

@@ -1,8 +1,8 @@
 /**
- * Keeps the files in place that a running server needs for its next start: the newest snapshot, the
- * logs after it, and the small files. One that was deleted, moved or replaced is written again as
- * it was. That works in any role, and keeps undecided transactions out of snapshots. Only if its
- * bytes are gone too, a new snapshot must take its place. Older files are free to be purged.
+ * Protects the files that a running server needs to restart: the newest snapshot, the logs after
+ * it, and the metadata files. A deleted, moved or replaced file is recreated byte for byte. This
+ * works in any role, and keeps uncommitted transactions out of snapshots. A new snapshot is needed
+ * only if the content is lost too. Older files may be purged freely.
  */
 import type { Logger } from "../../base/index.ts";
 import type { DataFolders } from "../folders/data-folders.ts";
@@ -85,7 +85,7 @@ export class FileKeeper {
     return this.#inTurn(() => this.#mend(canSnapshot));
   }
 
-  /** Lets go of the history, which is about to be cut, replaced or moved. */
+  /** Releases the files before the history is truncated, replaced or moved. */
   letGo(): Promise<void> {
     const { snapshots } = this.#folders;
     return this.#queued(async () => {
@@ -109,7 +109,7 @@ export class FileKeeper {
     });
   }
 
-  /** Keeps the files of a history that was just read or installed. */
+  /** Starts tracking the files of a history that was just recovered or installed. */
   takeStock(snapshotZxid: bigint, lastZxid: bigint): Promise<void> {
     return this.#inTurn(async () => {
       await this.#releaseAll();
@@ -151,17 +151,17 @@ export class FileKeeper {
         await this.#mend(false);
         await this.#noteNewestLog(true);
       } catch (error) {
-        this.#logger.error("The files for the next start cannot be kept", { error });
+        this.#logger.error("Failed to preserve the files required for the next start", { error });
       }
       const files = [...this.#missing].join(", ");
-      if (files !== "") this.#logger.error("Stopping without files that a start needs", { files });
+      if (files !== "") this.#logger.error("Stopping with required data files missing", { files });
       await this.#releaseAll();
     });
   }
 
   async #mend(canSnapshot: boolean): Promise<void> {
     await this.#dropNeedlessLogs();
-    // The newest log comes back first: a start after a crash then sees that the rest is missing.
+    // Recreate the newest log first, so that recovery after a crash detects the missing ones.
     const gone = (await findMissing(this.#all().filter(({ isLost }) => !isLost))).reverse();
     await this.texts.inTurn(async () => {
       const texts = await this.texts.findMissing();
@@ -181,9 +181,9 @@ export class FileKeeper {
     this.#missing = new Set([...files, ...lost.map(({ file }) => file)]);
     if (fresh.length === 0) return;
     this.deletedCount += fresh.length;
-    this.#logger.warn("Files that the next start needs were deleted or replaced", {
+    this.#logger.warn("Files required for the next start were deleted or replaced", {
       files: fresh.join(", "),
-      advice: "The server writes them again. See 'ensemble runbook EnsembleFilesDeleted'",
+      advice: "The server recreates them. See 'ensemble runbook EnsembleFilesDeleted'",
     });
   }
 
@@ -195,7 +195,7 @@ export class FileKeeper {
     }
     const isBack = await kept.putBack().catch((error: unknown) => {
       if (canSnapshot && isOutOfSpace(error)) return false;
-      throw StorageError.from(error, "copy back", kept.file);
+      throw StorageError.from(error, "recreate", kept.file);
     });
     if (isBack) {
       this.#missing.delete(kept.file);
@@ -204,7 +204,7 @@ export class FileKeeper {
     kept.isLost = true;
     this.#log.lost(kept.upTo);
     await kept.release();
-    this.#logger.error("A file cannot be written again: a snapshot must take its place", {
+    this.#logger.error("A lost file cannot be written again: a new snapshot is required", {
       file: kept.file,
     });
   }
@@ -236,7 +236,7 @@ export class FileKeeper {
   /** Lets the next start notice logs that are deleted while no server runs. */
   async #noteNewestLog(isLast: boolean): Promise<void> {
     const newest = this.#logs.findLast((one) => one.hasRecords());
-    // Without syncs, a loss of power may take a log away, and its user has agreed to that.
+    // With forceSync off, the user has accepted that a power failure may lose a log.
     if (newest === undefined || !this.#isDurable) return;
     if (newest.kept.name === this.#notedLog && !isLast) return;
     const text = formatNewestLog(newest.zxid, this.#log.lastZxid());

@@ -1,7 +1,7 @@
 /**
- * A log or a snapshot that the next start needs. The file is held open, so its bytes outlive its
- * name, and can be copied back. A file under its name counts as this one if it has the same bytes
- * at its end. That needs no inode numbers, which some file systems do not keep.
+ * A log or snapshot needed for restart. It is held open, so its content survives an unlink and can
+ * be copied back. The file is identified by its last bytes, because some file systems have no
+ * stable inode numbers.
  */
 import { errnoOf } from "../../base/index.ts";
 import type { OpenedFile } from "../folders/file-ops.ts";
@@ -51,9 +51,7 @@ export class KeptFile {
     return this.folder.fileOf(this.name);
   }
 
-  /**
-   * Opens the file by its name. If that fails, it is only watched, or its former self stays held.
-   */
+  /** Opens the file. On failure it is only watched, or the previous descriptor stays open. */
   async hold(): Promise<void> {
     try {
       const held = await this.folder.files.open(this.file, "read");
@@ -71,11 +69,11 @@ export class KeptFile {
   async release(): Promise<void> {
     const held = this.#held;
     this.#held = null;
-    // All that was written through it is synced, so a failure says nothing about the data.
+    // All that was written through it is fsynced, so a failure says nothing about the data.
     await held?.close().catch(() => undefined);
   }
 
-  /** Whether its name still leads to it. @throws StorageError */
+  /** Whether the path still refers to this file. @throws StorageError */
   isInPlace(): Promise<boolean> {
     return unlessMissing(
       readFile(this.folder.files, this.file, (opened) => this.#matches(opened)),
@@ -116,7 +114,7 @@ export class KeptFile {
   }
 }
 
-/** Returns `otherwise` if the operation fails because a file or folder is not there. */
+/** Returns `otherwise` if the operation fails because a file or directory is not there. */
 export async function unlessMissing<T>(operation: Promise<T>, otherwise: T): Promise<T> {
   try {
     return await operation;
@@ -143,7 +141,7 @@ async function copyStart(from: HeldFile, size: number, to: OpenedFile, file: str
     const count = await from.read(bytes.subarray(0, size - at), at);
     if (count === 0) throw new Error(`its source ends at ${at} bytes, expected ${size}`);
     at = await writeFully(to, bytes.subarray(0, count), at);
-    // One large sync at the end would delay the syncs of the log.
+    // One large fsync at the end would delay the fsyncs of the log.
     await syncFile(to, file);
   }
 }

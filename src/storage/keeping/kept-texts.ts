@@ -1,4 +1,4 @@
-/** The small files beside a server's history. Their texts stay in memory, to be written again. */
+/** Caches a server's small metadata files in memory, so that they can be recreated. */
 import path from "node:path";
 import type { DataFolders } from "../folders/data-folders.ts";
 import { Folder } from "../folders/folder.ts";
@@ -7,7 +7,7 @@ import { MARK_NAME } from "../recovery/quarantine.ts";
 import { VOLUME_NAME } from "../volume-file.ts";
 import { isMissing } from "./kept-file.ts";
 
-/** What shows a loss at the next start comes first, so that it is the first to be written again. */
+/** Files that reveal a data loss at startup come first, so that they are recreated first. */
 const NAMES = [
   NEWEST_LOG_NAME,
   MARK_NAME,
@@ -44,14 +44,14 @@ export class KeptTexts {
     ];
   }
 
-  /** Runs `operation` after those before it. Whatever writes must be called in one. */
+  /** Serializes operations. Every write must run inside one. */
   inTurn<T>(operation: () => Promise<T>): Promise<T> {
     const result = this.#queue.then(operation);
     this.#queue = result.catch(() => undefined);
     return result;
   }
 
-  /** Returns what a file in the snapshots' folder should have, even if it was just deleted. */
+  /** Returns what a file in the snapshots' directory should have, even if it was just deleted. */
   async readText(name: string, bytesMax: number): Promise<string | null> {
     const known = this.#texts.find((kept) => kept.name === name)?.text;
     return known ?? this.#folders.snapshots.readText(name, bytesMax);
@@ -61,7 +61,7 @@ export class KeptTexts {
     return this.#folders.snapshots.fileOf(name);
   }
 
-  /** Like the method of the snapshots' folder, also if that was just deleted. */
+  /** Like `Folder.replaceText` on the snapshot directory, which is recreated if deleted. */
   async replaceText(name: string, text: string): Promise<void> {
     const { snapshots } = this.#folders;
     try {
@@ -92,7 +92,7 @@ export class KeptTexts {
     for (const { folder, name, text } of this.#texts) {
       if (text === null) continue;
       const found = await folder.readText(name, Buffer.byteLength(text) + 1);
-      // People may prepare another id for the next start.
+      // An administrator may change the id for the next start.
       if (name === MYID_NAME ? found === null : found !== text) missing.push(folder.fileOf(name));
     }
     return missing;

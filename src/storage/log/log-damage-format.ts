@@ -1,14 +1,14 @@
 /**
  * Distinguishes a torn tail from corruption, by the bytes alone.
  *
- * When a machine loses power, any part of what was written after the last sync may be missing.
+ * When a machine loses power, any part of what was written after the last fsync may be missing.
  * Sectors that did not reach the disk read as zeros, because a log grows into zeros. This is a torn
  * tail: nothing in it was acknowledged, and it is cut off. All other bytes that are not a record
- * are damage to synced data. A log with such damage must be refused, because everything after the
- * damage would be lost silently. The rules for a bad record at offset p are:
+ * are corruption of fsynced data. A log with such corruption must be refused, because everything
+ * after the corruption would be lost silently. The rules for a bad record at offset p are:
  *
  * 1. There are bytes other than zeros more than `UNSYNCED_BYTES_MAX` after p: corrupt, because no
- *    write between two syncs is that long.
+ *    write between two fsyncs is that long.
  * 2. There is a whole record between p and the first missing (all-zero) sector after p: corrupt,
  *    because sectors before the missing one are as they were written.
  * 3. The byte in place of the end mark of the record at p is not zero, and lies before the first
@@ -21,7 +21,7 @@
 import { RECORD_HEAD_BYTES, RECORD_OVERHEAD_BYTES, adler32 } from "../../wire/index.ts";
 import { decodeRecord, PAYLOAD_BYTES_MAX } from "./log-format.ts";
 
-/** The longest write between two syncs. Longer batches are written and synced in parts. */
+/** The longest write between two fsyncs. Longer batches are written and fsynced in parts. */
 export const UNSYNCED_BYTES_MAX = 8 * 1024 * 1024;
 
 /** Bytes that a disk writes as a unit. */
@@ -69,7 +69,7 @@ function hasImpossibleHead(bytes: Buffer): boolean {
   return bytes.readUInt32BE(0) !== 0 || bytes.readUInt32BE(LENGTH_AT) > PAYLOAD_BYTES_MAX;
 }
 
-/** Whether the record at the start of `bytes` was written to its end, even if damaged since. */
+/** Whether the record at the start of `bytes` was written to its end, even if corrupt since. */
 function isWrittenToItsEnd(bytes: Buffer): boolean {
   if (bytes.length < RECORD_OVERHEAD_BYTES) return false;
   const length = bytes.readInt32BE(LENGTH_AT);

@@ -1,7 +1,7 @@
 /**
  * Reads one log file from its start to its last whole record, and reports how it ends. Memory use
  * is bounded: the file is read through a window that grows only for a larger record. The caller
- * decides what to do about a torn tail. Any other damage is an error here.
+ * decides what to do about a torn tail. Any other corruption is an error here.
  */
 import { WireError, payloadZxid } from "../../wire/index.ts";
 import { noKeys, type DiskKeys } from "../encryption/disk-keys.ts";
@@ -41,7 +41,7 @@ const zeros = Buffer.alloc(WINDOW_BYTES);
 
 /**
  * Reads `file` and passes its records to `visit`.
- * @throws StorageError `corrupt-log` with the offset of the damage, `missing-key` or `io`.
+ * @throws StorageError `corrupt-log` with the offset of the corruption, `missing-key` or `io`.
  */
 export function scanLogFile(
   files: FileOps,
@@ -119,8 +119,8 @@ async function scanRecords(file: string, view: FileWindow, visit: RecordVisitor)
 export function damagedLog(file: string, offset: number, reason: string): StorageError {
   return new StorageError(
     "corrupt-log",
-    `Cannot read transaction log '${file}': damaged record at offset ${offset} (${reason}), ` +
-      "and it is no torn end of the file",
+    `Cannot read transaction log '${file}': corrupt record at offset ${offset} (${reason}), ` +
+      "which is not a torn write",
     { file, offset },
   );
 }
@@ -128,7 +128,7 @@ export function damagedLog(file: string, offset: number, reason: string): Storag
 /** Returns the reason why there is no record. */
 export function reasonOf(verdict: { readonly kind: string; readonly reason?: string }): string {
   if (verdict.reason !== undefined) return verdict.reason;
-  return verdict.kind === "end" ? "zeros before the last bytes" : "record ends past the file";
+  return verdict.kind === "end" ? "zeros followed by data" : "record extends past end of file";
 }
 
 /** A part of a file in memory that moves along while the file is read. */
@@ -156,7 +156,7 @@ export class FileWindow {
       const rest = filled === 0 ? target : target.subarray(filled);
       const bytesRead = await this.#opened.read(rest, offset + filled);
       if (bytesRead === 0) {
-        // The file was cut while it was being read, so it ends here.
+        // The file was truncated while it was being read, so it ends here.
         this.fileBytes = offset + filled;
         break;
       }
@@ -168,14 +168,14 @@ export class FileWindow {
 
   /**
    * Returns the transaction in the whole record at `offset`. Its checksum proves that the record is
-   * not torn, so a wrong tag is always damage.
+   * not torn, so a wrong tag is always corruption.
    * @throws StorageError `corrupt-log`
    */
   payloadOf(file: string, stored: Buffer, offset: number): Buffer {
     if (this.layout.open === null) return stored;
     const { content, isProven } = this.layout.open(stored, offset);
     if (isProven) return content;
-    throw damagedLog(file, offset, "changed or moved after its encryption");
+    throw damagedLog(file, offset, "modified or moved after encryption");
   }
 
   /**
@@ -207,7 +207,7 @@ export class FileWindow {
 
   /**
    * Whether the file has a part of an encrypted log's header, and no record.
-   * @throws WireError when records follow, because the header was synced before them.
+   * @throws WireError when records follow, because the header was fsynced before them.
    */
   async #isEncryptedHeaderTorn(written: Buffer): Promise<boolean> {
     if (encryptedKind(written) === "log") {

@@ -1,8 +1,8 @@
 /**
  * Writes one log file. The file begins with a header and is extended in large steps ahead of its
- * records, so that a sync seldom has to store a new file size. When the file is closed, the unused
- * rest of the last step is cut off. `txn-log.ts` decides which records go into which file. Format:
- * `log-format.ts`.
+ * records, so that an fsync seldom has to store a new file size. When the file is closed, the
+ * unused rest of the last step is cut off. `txn-log.ts` decides which records go into which file.
+ * Format: `log-format.ts`.
  */
 import { logFileName } from "../folders/file-names.ts";
 import type { OpenedFile } from "../folders/file-ops.ts";
@@ -67,11 +67,11 @@ export class LogFileWriter {
     } catch (error) {
       // The file has no records yet. It is removed so that the next attempt can create it again.
       await Promise.allSettled([opened.close(), folder.remove(name)]);
-      throw StorageError.from(error, "begin", file);
+      throw StorageError.from(error, "initialize", file);
     }
   }
 
-  /** Offset after the last record that was written, and synced if `forceSync` is on. */
+  /** Offset after the last record that was written, and fsynced if `forceSync` is on. */
   get endOffset(): number {
     return this.#position;
   }

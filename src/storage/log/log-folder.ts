@@ -1,5 +1,5 @@
 /**
- * Lists and truncates the sequence of log files in a folder. The sequence must have no gaps,
+ * Lists and truncates the sequence of log files in a directory. The sequence must have no gaps,
  * whenever the machine stops, so truncation removes files from the end. The file that is being
  * written must be closed before.
  */
@@ -14,9 +14,7 @@ export async function listLogs(folder: Folder): Promise<NamedFile[]> {
   return parseLogNames(await folder.names());
 }
 
-/**
- * Returns the index of the file in ordered `files` to which `zxid` belongs; 0 when all start later.
- */
+/** Returns the index of the file in sorted `files` that has `zxid`; 0 if all start later. */
 export function indexOfFileWith(files: readonly NamedFile[], zxid: bigint): number {
   return Math.max(
     0,
@@ -45,9 +43,7 @@ export async function truncateLogs(folder: Folder, zxid: bigint, logger: Logger)
   logger.info("Transaction log truncated", { zxid: formatHex(zxid), removedFiles: later.length });
 }
 
-/**
- * Whether `next` can directly follow `previous`: it is one higher, or the first of a later epoch.
- */
+/** Whether `next` can directly follow `previous`: one higher, or the first of a later epoch. */
 export function isNextZxid(previous: bigint, next: bigint): boolean {
   if (next === previous + 1n) return true;
   return zxidEpoch(next) > zxidEpoch(previous) && zxidCounter(next) === 1;

@@ -16,7 +16,7 @@
  * | 12 + n | byte | 0x42 |
  *
  * The checksum covers only the payload. The format does not mark where a group of records was
- * synced, so a reader must decide from the bytes whether a bad record is a torn tail:
+ * fsynced, so a reader must decide from the bytes whether a bad record is a torn tail:
  * `log-damage-format.ts`.
  */
 import {
@@ -101,7 +101,7 @@ export function decodeRecord(bytes: Buffer, offset: number, limit: number): Reco
 /**
  * Returns the size that a file must have before bytes up to `neededBytes` are written. The file
  * grows in steps of `preAllocBytes`, as soon as fewer than 4096 bytes would remain; 0 turns this
- * off. A file whose size does not change with every write is cheaper to sync.
+ * off. A file whose size does not change with every write is cheaper to fsync.
  */
 export function paddedSize(fileBytes: number, neededBytes: number, preAllocBytes: number): number {
   if (preAllocBytes <= 0) return fileBytes;

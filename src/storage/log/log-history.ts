@@ -79,9 +79,7 @@ export class LogHistory {
     return this.#position;
   }
 
-  /**
-   * After `open`: zxid of the first transaction after `position`; undefined if there is none yet.
-   */
+  /** After `open`: the first zxid after `position`; undefined if there is none yet. */
   get next(): bigint | undefined {
     return this.#ahead[0]?.zxid;
   }
@@ -100,7 +98,7 @@ export class LogHistory {
 
   /**
    * Returns the next transactions in order, or none when nothing more has been written yet.
-   * @throws StorageError `corrupt-log` when the log is damaged or has a gap, `cancelled` when the
+   * @throws StorageError `corrupt-log` when the log is corrupt or has a gap, `cancelled` when the
    * history was replaced meanwhile, `closed`, or `io`.
    */
   read(): Promise<readonly LoggedTxn[]> {
@@ -135,7 +133,7 @@ export class LogHistory {
   #checkWanted(): void {
     if (this.#isClosed) throw new StorageError("closed", "Log reader is closed");
     if (this.#source.isReplaced()) {
-      throw new StorageError("cancelled", "Reading the log given up: its history is replaced");
+      throw new StorageError("cancelled", "Log read cancelled: the history is being replaced");
     }
   }
 

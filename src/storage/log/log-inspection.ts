@@ -1,6 +1,6 @@
 /**
- * Inspects a log file that may be damaged, and writes a readable copy of it. Recovery
- * (`log-file-reader.ts`) stops at the first damaged record. This code continues if only the
+ * Inspects a log file that may be corrupt, and writes a readable copy of it. Recovery
+ * (`log-file-reader.ts`) stops at the first corrupt record. This code continues if only the
  * checksum is wrong, because the end of such a record is known. If the end is unknown, it stops,
  * because anything that looks like a record later may do so by chance. The file itself is never
  * changed.

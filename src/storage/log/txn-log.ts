@@ -1,6 +1,6 @@
 /**
  * Writes the transaction log. `append` buffers records in memory, and `sync` writes all of them
- * with one write and one sync. Meanwhile a second buffer takes the next batch. Single files:
+ * with one write and one fsync. Meanwhile a second buffer takes the next batch. Single files:
  * `log-file-writer.ts`. Format: `log-format.ts`.
  *
  * A file is named after its first record, so it is created together with that record. Every start
@@ -8,8 +8,8 @@
  *
  * A write that fails because the disk is full (`no-space`) loses nothing. The batch stays in
  * memory, and the next `sync` writes it again from the end of the last durable part, over whatever
- * the failed write left there. After any other failed write or sync, the log accepts nothing more.
- * The system may have dropped the data of a failed sync from memory, and only a restart reads what
+ * the failed write left there. After any other failed write or fsync, the log accepts nothing more.
+ * The system may have dropped the data of a failed fsync from memory, and only a restart reads what
  * is really on the disk.
  */
 import { assert, Summary, type Logger } from "../../base/index.ts";
@@ -30,7 +30,7 @@ import { PAYLOAD_BYTES_MAX } from "./log-format.ts";
 
 /** Settings of the transaction log. */
 export interface TxnLogOptions {
-  /** Folder of the log files. Must exist. */
+  /** Directory of the log files. Must exist. */
   readonly folder: Folder;
   readonly logger: Logger;
   /** Bytes by which files are extended at a time; 0 to turn this off. */
@@ -39,23 +39,23 @@ export interface TxnLogOptions {
   readonly forceSync: boolean;
   /** Size in bytes at which a file is followed by a new one; 0 for no limit. */
   readonly sizeLimitBytes: number;
-  /** Milliseconds after which a sync is logged as slow. */
+  /** Milliseconds after which an fsync is logged as slow. */
   readonly syncWarningMs: number;
-  /** Called when a new file is in the folder. */
+  /** Called when a new file is in the directory. */
   readonly created: (zxid: bigint, writer: LogFileWriter) => void;
-  /** Creates the folder again after somebody has deleted it. */
+  /** Creates the directory again after somebody has deleted it. */
   readonly reclaim: () => Promise<void>;
 }
 
 /** Counters since the start, for metrics. */
 export interface TxnLogStats {
   syncCount: number;
-  /** Number of syncs that were logged as slow. */
+  /** Number of fsyncs that were logged as slow. */
   slowSyncCount: number;
   syncedBytes: number;
-  /** Milliseconds that the last write and its sync took. */
+  /** Milliseconds that the last write and its fsync took. */
   lastSyncMs: number;
-  /** Durations of all writes with their syncs, in ms. */
+  /** Durations of all writes with their fsyncs, in ms. */
   readonly syncMs: Summary;
 }
 
@@ -172,7 +172,7 @@ export class TxnLog {
   }
 
   /**
-   * Makes every record buffered so far durable. Records appended meanwhile wait for the next sync.
+   * Makes every record buffered so far durable. Records appended meanwhile wait for the next fsync.
    * @throws StorageError `no-space`: call again later, nothing is lost. Other errors are final.
    */
   sync(): Promise<void> {
@@ -213,8 +213,8 @@ export class TxnLog {
   }
 
   /**
-   * Syncs all buffered records, cuts the padding off the newest file and closes it. The next record
-   * begins a new file.
+   * Fsyncs all buffered records, cuts the padding off the newest file and closes it. The next
+   * record begins a new file.
    */
   async finishFile(): Promise<void> {
     await this.sync();
@@ -256,7 +256,7 @@ export class TxnLog {
     await this.#writeUpTo(batch, batch.end);
   }
 
-  /** Writes and syncs `[batch.from, to)`, in parts if it is longer than recovery expects. */
+  /** Writes and fsyncs `[batch.from, to)`, in parts if it is longer than recovery expects. */
   async #writeUpTo(batch: Batch, to: number): Promise<void> {
     const file = this.#current;
     while (batch.from < to) {
@@ -281,7 +281,7 @@ export class TxnLog {
     this.stats.syncMs.add(durationMs);
     if (durationMs <= this.#options.syncWarningMs) return;
     this.stats.slowSyncCount += 1;
-    this.#options.logger.warn("Sync of the transaction log was slow", {
+    this.#options.logger.warn("Fsync of the transaction log was slow", {
       file,
       durationMs: Math.round(durationMs),
     });

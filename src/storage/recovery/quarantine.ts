@@ -1,8 +1,8 @@
 /**
- * Quarantine for a damaged history, in a server that can fetch the history again from a leader. All
- * files of the history are moved into a folder `quarantine-<n>` beside them and never removed, and
- * the server begins without data. The server has lost transactions that it acknowledged. A mark on
- * the disk therefore forbids it to vote until a leader has sent it the whole history. A crash at
+ * Quarantine for a corrupt history, in a server that can fetch the history again from a leader. All
+ * files of the history are moved into a directory `quarantine-<n>` beside them and never removed,
+ * and the server begins without data. The server has lost transactions that it acknowledged. A mark
+ * on the disk therefore forbids it to vote until a leader has sent it the whole history. A crash at
  * any moment leaves either the mark or an unchanged disk. A healthy history that gives way to
  * another one goes the same way, into `given-up-<n>`.
  *
@@ -40,11 +40,11 @@ export function isDamage(error: unknown): error is StorageError {
 /** Why a history is set aside. */
 export interface Damage extends Partial<Pick<StorageError, "file" | "offset">> {
   readonly message: string;
-  /** Whether the history is healthy, and gives way to another one. @default false */
+  /** Whether the history is intact, but superseded by another. @default false */
   readonly isGivenUp?: boolean | undefined;
 }
 
-/** The quarantine of one server's folders. */
+/** The quarantine of one server's directories. */
 export class Quarantine {
   readonly #folders: readonly Folder[];
   readonly #home: Folder;
@@ -64,12 +64,12 @@ export class Quarantine {
     return this.#isMarked;
   }
 
-  /** Whether it is marked because of damage. */
+  /** Whether it is marked because of corruption. */
   get isDamaged(): boolean {
     return this.#isMarked && !this.#isGivenUp;
   }
 
-  /** Number of damaged histories in the folders, for people to examine and remove. */
+  /** Number of corrupt histories in the directories, for users to examine and remove. */
   get count(): number {
     return this.#count;
   }
@@ -94,16 +94,15 @@ export class Quarantine {
 
   /** Moves the whole history aside. Nothing may be written meanwhile. */
   async begin({ message: reason, file, offset, isGivenUp = false }: Damage): Promise<void> {
-    // A move that a full disk has stopped goes on, or the history would be in two folders.
+    // Resume a move that a full disk interrupted, or the history would be split in two.
     const [state, ...begun] = (await this.#readMark()) ?? [];
     const names = state === "moving" ? begun : [await this.#freeName(DAMAGED)];
     // 0.2.0 reads the first name, and would remove the files if that were unknown to it.
     if (isGivenUp && state !== "moving") names.push(await this.#freeName(GIVEN_UP));
     const name = names.at(-1) ?? "";
     const folder = this.#home.fileOf(name);
-    const next = "the leader will send everything again";
-    if (isGivenUp)
-      this.#logger.warn(`History given up and moved aside: ${next}`, { reason, folder });
+    const next = "resyncing from the leader";
+    if (isGivenUp) this.#logger.warn(`Superseded history moved aside: ${next}`, { reason, folder });
     else
       this.#logger.error(`Damaged history moved aside: ${next}`, { file, offset, reason, folder });
     await this.#home.replaceText(MARK_NAME, `moving ${names.join(" ")}\n`);
@@ -117,8 +116,8 @@ export class Quarantine {
     if (!this.#isMarked) return;
     await this.#home.removeInOrder([MARK_NAME]);
     this.#isMarked = false;
-    const former = this.#isGivenUp ? "one that was given up" : "damaged one";
-    this.#logger.info(`The leader's history is here in place of the ${former}`);
+    const former = this.#isGivenUp ? "superseded" : "corrupt";
+    this.#logger.info(`Replaced the ${former} history with the leader's`);
   }
 
   async #readMark(): Promise<string[] | undefined> {
@@ -129,7 +128,7 @@ export class Quarantine {
     return `${prefix}${Math.max(0, ...(await this.#numbers(prefix))) + 1}`;
   }
 
-  /** Returns the numbers of the existing folders of one kind. */
+  /** Returns the numbers of the existing directories of one kind. */
   async #numbers(prefix: string): Promise<Set<number>> {
     const numbers = new Set<number>();
     for (const folder of this.#folders) {

@@ -1,14 +1,14 @@
 /**
- * Recovers a server's state from its folders: loads the newest good snapshot, then replays the
+ * Recovers a server's state from its directories: loads the newest good snapshot, then replays the
  * transactions after it from the log. Every transaction from the snapshot to the end of the log
- * must be there, and in order. Recovery refuses a folder rather than skip a part of its history.
+ * must be there, and in order. Recovery rejects a directory rather than skip a part of its history.
  *
  * A torn tail (`log-damage-format.ts`) was never acknowledged. In the newest file, recovery cuts it
  * off. In an older file, where ZooKeeper leaves it, recovery continues with the next file, which
  * must follow without a gap.
  *
- * If the newest snapshot is damaged, an older one is used only if the log holds the last
- * transaction of the damaged snapshot. Without that transaction, the damaged snapshot may have come
+ * If the newest snapshot is corrupt, an older one is used only if the log holds the last
+ * transaction of the corrupt snapshot. Without that transaction, the corrupt snapshot may have come
  * from a leader and replaced the history that the older files still show.
  */
 import { Fifo, assert, assertDefined, type Logger } from "../../base/index.ts";
@@ -28,7 +28,7 @@ import { keepStrandedRecords, type TornTail } from "./stranded-records.ts";
 export interface RecoveryTarget {
   /**
    * Begins with an empty tree. Called again with an older snapshot if a snapshot turns out to be
-   * damaged; the target must then discard everything that the previous sink received. `finish` is
+   * corrupt; the target must then discard everything that the previous sink received. `finish` is
    * called after a good snapshot, with the `digest` that the snapshot contained.
    */
   beginSnapshot(): {
@@ -51,7 +51,7 @@ export interface LoggedTxn {
 
 /** The history that the snapshot and the log hold together. */
 export interface RecoveredHistory {
-  /** Zxid of the last transaction; 0 in an empty folder. */
+  /** Zxid of the last transaction; 0 in an empty directory. */
   readonly lastZxid: bigint;
   /** The newest replayed transactions, oldest first. */
   readonly recent: LoggedTxn[];
@@ -64,24 +64,22 @@ export interface RecoveredHistory {
   readonly logFloor: bigint;
 }
 
-/** Folders and settings of a recovery. */
+/** Directories and settings of a recovery. */
 export interface RecoverySource {
   readonly snapshots: SnapshotStore;
   readonly logFolder: Folder;
   readonly logger: Logger;
   /** Whether a log without any snapshot counts as a complete history. */
   readonly trustEmpty: boolean;
-  /**
-   * Whether the folders stay unchanged: no torn tail is cut off, and no damaged file is set aside.
-   */
+  /** Whether to leave torn tails and corrupt files untouched. */
   readonly isReadOnly?: boolean;
   /** Snapshots with a higher zxid are left out. */
   readonly snapshotZxidMax?: bigint;
-  /** The `version-2` folders to search for newer data that no server reads; only set at a start. */
+  /** The `version-2` directories to search for stray files; only set at startup. */
   readonly searched?: readonly Folder[];
 }
 
-/** The most of the newest replayed transactions that are returned. */
+/** Limits on the recently replayed transactions that are returned. */
 interface RecentLimits {
   readonly count: number;
   readonly bytes: number;
@@ -89,7 +87,7 @@ interface RecentLimits {
 
 /**
  * Recovers the history into `target`.
- * @throws StorageError when the folders lack a part of the history, or hold data that cannot be
+ * @throws StorageError when the directories lack a part of the history, or hold data that cannot be
  * read.
  */
 export async function recoverHistory(
@@ -160,11 +158,11 @@ async function recover(
   return history;
 }
 
-/** A running server renames a snapshot that has changed, and may end before it has a new one. */
+/** A running server renames a modified snapshot, and may exit before writing a new one. */
 async function refuseDamaged({ snapshots }: RecoverySource): Promise<void> {
   const file = await snapshots.findDamaged();
   if (file === undefined) return;
-  const message = `Cannot recover: the snapshot '${file}' is damaged, and there is no other`;
+  const message = `Cannot recover: the only snapshot, '${file}', is corrupt`;
   throw new StorageError("corrupt-snapshot", message, { file });
 }
 
@@ -172,7 +170,7 @@ async function refuseDamaged({ snapshots }: RecoverySource): Promise<void> {
 interface Start {
   /** Zxid of the snapshot; -1 without one. */
   readonly zxid: bigint;
-  /** Newer snapshots that are damaged. */
+  /** Newer snapshots that are corrupt. */
   readonly damaged: readonly SnapshotFile[];
 }
 
@@ -213,7 +211,7 @@ async function tryLoad(
 ): Promise<string | null> {
   // A snapshot without its ending is not worth reading. Compressed ones must be read to find out.
   if (snapshot.compression === null && (await snapshots.isUnfinished(snapshot))) {
-    return "it was never finished";
+    return "it is incomplete";
   }
   const loading = target.beginSnapshot();
   try {
@@ -226,7 +224,7 @@ async function tryLoad(
   }
 }
 
-/** Checks that the log leads from the snapshot that was used to the damaged ones. */
+/** Checks that the log leads from the snapshot that was used to the corrupt ones. */
 function checkDamaged({ snapshots }: RecoverySource, start: Start, replay: Replay): void {
   const missing = start.damaged.find((snapshot) => !replay.sawDamaged(snapshot.zxid));
   if (missing !== undefined) {
@@ -242,13 +240,13 @@ function checkDamaged({ snapshots }: RecoverySource, start: Start, replay: Repla
 
 /**
  * Returns the error for an unknown transaction. The record's checksum is right, so the file is good
- * and must not be moved aside as damaged.
+ * and must not be moved aside as corrupt.
  */
 function unknownTxn(file: string, zxid: bigint, cause: WireError): StorageError {
   return new StorageError(
     "unknown-txn",
-    `Cannot recover: this version does not know transaction ${formatHex(zxid)} in '${file}' ` +
-      `(${cause.message}). The file is undamaged and stays as it is`,
+    `Cannot recover: this version does not support transaction ${formatHex(zxid)} in '${file}' ` +
+      `(${cause.message}). The file is intact and was not modified`,
     { file, cause },
   );
 }
@@ -297,7 +295,7 @@ class Replay {
     return scanLogFile(files, file, visit, keys);
   }
 
-  /** Whether the last transaction of a damaged snapshot was replayed. */
+  /** Whether the last transaction of a corrupt snapshot was replayed. */
   sawDamaged(zxid: bigint): boolean {
     return this.#seenDamaged.has(zxid);
   }
@@ -309,7 +307,7 @@ class Replay {
       .map(({ zxid, payload }) => ({ zxid, payload: Buffer.from(payload) }));
   }
 
-  /** Refuses a log without a snapshot unless it is trusted: no tree may start empty by accident. */
+  /** Rejects a log without a snapshot unless it is trusted: no tree may start empty by accident. */
   #checkStart(): void {
     if (this.#start.zxid >= 0n || this.#source.trustEmpty) return;
     const file = this.#source.logFolder.path;

@@ -1,5 +1,5 @@
 /**
- * The one move by which data is set aside, for people to examine, restore or remove:
+ * The one move by which data is set aside, for users to examine, restore or remove:
  *
  * 1. A draft of the note is written beside the data. It says where the data goes.
  * 2. The logs move, then the other files. `volume.json` moves last or is copied, because
@@ -23,16 +23,16 @@ export const ASIDE_NOTE_NAME = "set-aside.json";
 export const ASIDE_DRAFT_NAME = "set-aside.unfinished";
 const NOTE_BYTES_MAX = 8192;
 
-/** A folder for snapshots and one for logs; both may have the same path. */
+/** A directory for snapshots and one for logs; both may have the same path. */
 export interface FolderPair {
   readonly snapshots: Folder;
   readonly logs: Folder;
 }
 
 export interface Move {
-  /** The `version-2` folders. */
+  /** The `version-2` directories. */
   readonly from: FolderPair;
-  /** The folders that people name. */
+  /** The destination directories, as users refer to them. */
   readonly to: FolderPair;
   /** Whether the files go into a `version-2` in each of them, which must exist. @default false */
   readonly isVersioned?: boolean;
@@ -68,7 +68,7 @@ export async function moveAside({ from, to, isVersioned = false, isMoved }: Move
   await from.snapshots.sync();
 }
 
-/** Durably moves files into another folder. @throws StorageError */
+/** Durably moves files into another directory. @throws StorageError */
 export async function moveFiles(
   from: Folder,
   to: Folder,
@@ -91,14 +91,14 @@ async function namesIn(folder: Folder): Promise<string[]> {
   return (await folder.files.exists(folder.path)) ? folder.names() : [];
 }
 
-/** Whether a name is that of a folder which a server has set aside inside `version-2`. */
+/** Whether a name is that of a directory which a server has set aside inside `version-2`. */
 export function isQuarantineName(name: string): boolean {
   return /^(?:quarantine|given-up)-\d{1,6}$/u.test(name);
 }
 
 /**
- * Returns the folder that has the logs and snapshots of a `dataDir`, of a `dataLogDir`, or of data
- * that was set aside.
+ * Returns the directory that has the logs and snapshots of a `dataDir`, of a `dataLogDir`, or of
+ * data that was set aside.
  */
 export async function homeOf(folder: string): Promise<string> {
   const given = path.resolve(folder);
@@ -109,7 +109,7 @@ export async function homeOf(folder: string): Promise<string> {
   });
   if (names === null || names.includes(VERSION_FOLDER)) return versioned;
   if (names.includes(ASIDE_NOTE_NAME)) return given;
-  // The logs' folder has no note, and neither has what 0.2.0 set aside.
+  // The logs' directory has no note, and neither has what 0.2.0 set aside.
   const name = path.basename(given);
   const isNamed = isQuarantineName(name) || name.startsWith("before-");
   return isNamed && (names.length === 0 || names.some(isHistoryFile)) ? given : versioned;
@@ -118,7 +118,7 @@ export async function homeOf(folder: string): Promise<string> {
 /**
  * Sets all that a stopped server has aside, so that its next start finds an empty disk.
  *
- * @param name - of the folders beside `version-2`; a number is appended if the name is taken.
+ * @param name - of the directories beside `version-2`; a number is appended if the name is taken.
  * @throws StorageError
  */
 export async function setFoldersAside(
@@ -150,7 +150,7 @@ async function isThere({ snapshots, logs }: FolderPair): Promise<boolean> {
 }
 
 async function isTaken(from: FolderPair, to: FolderPair): Promise<boolean> {
-  // 0.2.0 renamed the logs' folder first. If it got no further, the snapshots join these logs.
+  // 0.2.0 renamed the logs' directory first. If it got no further, the snapshots join these logs.
   const isHalfDone = !(await nodeFiles.exists(from.logs.path));
   return isHalfDone ? nodeFiles.exists(to.snapshots.path) : isThere(to);
 }

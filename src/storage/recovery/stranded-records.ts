@@ -1,5 +1,5 @@
 /**
- * Keeps the whole records that lie behind a hole in a torn tail. A loss of power leaves such
+ * Keeps the whole records that lie behind a hole in a torn tail. A power failure leaves such
  * records, and they were never acknowledged. But a disk that later turns a sector into zeros leaves
  * the same bytes. Recovery cannot tell the two apart, so it saves and reports the records.
  */
@@ -37,12 +37,12 @@ export async function keepStrandedRecords(
   try {
     await folder.replaceBytes(name, Buffer.concat([header, ...payloads.map(encode)]));
   } catch (error) {
-    // A full disk must not keep a server from starting after a loss of power.
+    // A full disk must not keep a server from starting after a power failure.
     if (!isOutOfSpace(error)) throw error;
     await folder.remove(`${name}.tmp`);
     outcome = { notKept: messageOf(error) };
   }
-  logger.error("Transactions behind a hole in the log are dropped", {
+  logger.error("Dropping transactions after a hole in the log", {
     file,
     count: payloads.length,
     firstZxid: formatHex(firstZxid),

@@ -1,6 +1,6 @@
 /**
- * Finds out what a server would recover from its folders, without changing or locking anything.
- * Torn tails are not cut off, and damaged snapshots stay where they are. The server may be running.
+ * Finds out what a server would recover from its directories, without changing or locking anything.
+ * Torn tails are not cut off, and corrupt snapshots stay where they are. The server may be running.
  * The last transaction found is then the end of the log at some moment during the check.
  */
 import path from "node:path";
@@ -17,7 +17,7 @@ import { StorageError } from "../storage-error.ts";
 import type { StorageOptions } from "../storage-options.ts";
 import { recoverHistory, type RecoveryTarget } from "./recovery.ts";
 
-/** The folders to verify, and settings. */
+/** The directories to verify, and settings. */
 export interface VerifiedFolders extends Pick<
   StorageOptions,
   "dataDir" | "dataLogDir" | "logger" | "keys"
@@ -69,6 +69,6 @@ export async function verifyFolders(
 async function refuseMissing(folder: string): Promise<void> {
   if (await nodeFiles.exists(folder)) return;
   await refuseStrayFilesBeside(nodeFiles, folder);
-  const message = `Cannot verify '${folder}': there is no such folder`;
+  const message = `Cannot verify '${folder}': no such directory`;
   throw new StorageError("missing-folder", message, { file: folder });
 }

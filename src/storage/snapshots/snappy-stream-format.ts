@@ -17,9 +17,7 @@ import { WireError } from "../../wire/index.ts";
 /** Uncompressed bytes of a block, as in snappy-java. */
 export const SNAPPY_BLOCK_BYTES = 32 * 1024;
 
-/**
- * The longest block accepted, compressed or not. snappy-java can be configured to use other sizes.
- */
+/** Maximum block size, compressed or not. snappy-java's block size is configurable. */
 export const SNAPPY_BLOCK_BYTES_MAX = 32 * 1024 * 1024;
 
 const magic = Buffer.from([0x82, 0x53, 0x4e, 0x41, 0x50, 0x50, 0x59, 0]);
@@ -79,7 +77,7 @@ export class SnappyStreamDecoder {
   /** @throws WireError when the stream ended inside a chunk. */
   end(): void {
     if (this.#isHeaderRead && this.#rest.length === 0) return;
-    throw new WireError("truncated", "Cannot read Snappy stream: it ends too early");
+    throw new WireError("truncated", "Cannot read Snappy stream: it is truncated");
   }
 
   /** Returns the offset after the header, or 0 while the header is incomplete. */
@@ -87,7 +85,7 @@ export class SnappyStreamDecoder {
     if (bytes.length < HEADER_BYTES) return 0;
     const oldestReader = bytes.readInt32BE(12);
     if (!magic.equals(bytes.subarray(0, magic.length)) || oldestReader > VERSION) {
-      throw new WireError("bad-value", "Cannot read Snappy stream: it has another header");
+      throw new WireError("bad-value", "Cannot read Snappy stream: invalid header");
     }
     this.#isHeaderRead = true;
     return HEADER_BYTES;

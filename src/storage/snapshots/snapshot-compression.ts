@@ -28,7 +28,7 @@ type Stage = Transform | ((source: ByteStream) => ByteStream);
 export function compressor(method: SnapshotCompression | null): Stage {
   switch (method) {
     case "gz":
-      // A snapshot competes with requests for the processor, so speed matters more than size.
+      // A snapshot competes with requests for the CPU, so speed matters more than size.
       return createGzip({ level: constants.Z_BEST_SPEED });
     case "snappy":
       return compressBlocks;
@@ -49,10 +49,10 @@ export function decompressor(method: SnapshotCompression | null): Stage {
   }
 }
 
-/** Returns the damage that a decompressor's error shows, or null for other errors. */
+/** Returns the corruption that a decompressor's error shows, or null for other errors. */
 export function compressionDamage(error: unknown): WireError | null {
   const code = errnoOf(error);
-  if (code === "Z_BUF_ERROR") return new WireError("truncated", "Cannot read gzip: it has no end");
+  if (code === "Z_BUF_ERROR") return new WireError("truncated", "Cannot read gzip: truncated");
   if (code?.startsWith("Z_") !== true) return null;
   return new WireError("bad-value", `Cannot read gzip: ${(error as Error).message}`);
 }

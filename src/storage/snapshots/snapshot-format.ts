@@ -124,7 +124,7 @@ export class SnapshotFileDecoder {
    */
   end(): SnapshotTrailer {
     const bytes = this.#trailer;
-    if (bytes === null) throw new WireError("truncated", "Cannot read snapshot: it has no end");
+    if (bytes === null) throw new WireError("truncated", "Cannot read snapshot: truncated");
     let at = this.#checkSeal(bytes, 0);
     if (at === bytes.length) return { digest: null, lastZxid: null };
     this.#need(bytes, at, DIGEST_BYTES);
@@ -139,7 +139,7 @@ export class SnapshotFileDecoder {
     const lastZxid = bytes.readBigInt64BE(at);
     at = this.#checkSeal(bytes, this.#countTo(bytes, at, LAST_ZXID_BYTES));
     if (at === bytes.length) return { digest, lastZxid };
-    throw new WireError("trailing-bytes", `Cannot read snapshot: ${bytes.length - at} bytes extra`);
+    throw new WireError("trailing-bytes", `Cannot read snapshot: ${bytes.length - at} extra bytes`);
   }
 
   /** Removes the header's bytes from `chunk` and returns the rest. */
@@ -188,5 +188,5 @@ export class SnapshotFileDecoder {
 
 function checkTrailerLength(trailer: Buffer): void {
   if (trailer.length <= TRAILER_BYTES_MAX) return;
-  throw new WireError("trailing-bytes", "Cannot read snapshot: bytes follow its end");
+  throw new WireError("trailing-bytes", "Cannot read snapshot: unexpected trailing bytes");
 }

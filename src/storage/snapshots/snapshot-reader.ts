@@ -21,7 +21,7 @@ const MAGIC_BYTES = 8;
 
 /**
  * Reads a snapshot file, compressed or not, into `sink` and checks its checksums.
- * @throws WireError when it is damaged; StorageError when it cannot be read.
+ * @throws WireError when it is corrupt; StorageError when it cannot be read.
  */
 export async function readSnapshotFile(
   file: string,

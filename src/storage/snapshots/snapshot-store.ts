@@ -1,12 +1,12 @@
 /**
- * Lists, reads, writes and removes the snapshots of a folder. Format: `snapshot-format.ts`;
+ * Lists, reads, writes and removes the snapshots of a directory. Format: `snapshot-format.ts`;
  * compressed snapshots: `snapshot-compression.ts`. A snapshot is written under a name that no
- * server reads, synced, and then renamed. A file with the name of a snapshot is therefore always
+ * server reads, fsynced, and then renamed. A file with the name of a snapshot is therefore always
  * whole.
  *
  * Each turn of the event loop encodes one chunk, adds it to the checksum and passes it to the file
- * system. The file is synced as it grows, because one large sync at the end would delay the syncs
- * of the log.
+ * system. The file is fsynced as it grows, because one large fsync at the end would delay the
+ * fsyncs of the log.
  */
 import { pipeline } from "node:stream/promises";
 import { Summary, type Logger } from "../../base/index.ts";
@@ -63,7 +63,7 @@ export interface SnapshotStats {
 
 const noDigest: SnapshotDigest = { zxid: 0n, version: 2, digest: 0n };
 
-/** The snapshots in one folder. */
+/** The snapshots in one directory. */
 export class SnapshotStore {
   readonly stats: SnapshotStats = {
     snapshotCount: 0,
@@ -89,7 +89,7 @@ export class SnapshotStore {
     return parseSnapshotNames(await this.#folder.names());
   }
 
-  /** Returns the path of a snapshot that was renamed because it is damaged. */
+  /** Returns the path of a snapshot that was renamed because it is corrupt. */
   async findDamaged(): Promise<string | undefined> {
     const name = (await this.#folder.names()).find((one) => one.startsWith("damaged-snapshot."));
     return name === undefined ? undefined : this.#folder.fileOf(name);
@@ -137,7 +137,7 @@ export class SnapshotStore {
 
   /**
    * Reads a snapshot into `sink` and checks its checksums.
-   * @throws WireError when it is damaged; StorageError when it cannot be read.
+   * @throws WireError when it is corrupt; StorageError when it cannot be read.
    */
   async read(snapshot: SnapshotFile, sink: SnapshotSink): Promise<SnapshotTrailer> {
     const { files, keys } = this.#folder;
@@ -147,7 +147,7 @@ export class SnapshotStore {
   }
 
   /**
-   * Writes a snapshot under a temporary name and syncs it; `publish` gives it its final name.
+   * Writes a snapshot under a temporary name and fsyncs it; `publish` gives it its final name.
    * `chunks` are its body; each may be overwritten by the next one.
    * Throws `cancelled` as soon as `isCancelled` returns true.
    */
@@ -224,7 +224,7 @@ export class SnapshotStore {
     }
   }
 
-  /** Renames a damaged snapshot, so that people can examine it and no server reads it. */
+  /** Renames a corrupt snapshot, so that users can examine it and no server reads it. */
   async setAside(snapshot: SnapshotFile): Promise<void> {
     await this.#folder.rename(snapshot.name, damagedSnapshotName(snapshot));
   }
@@ -259,7 +259,7 @@ export class SnapshotStore {
   }
 }
 
-/** Writes the bytes of a plain snapshot as a new file of `folder`, with its key, and syncs it. */
+/** Writes the bytes of a plain snapshot as a new file of `folder`, with its key, and fsyncs it. */
 export function writeSnapshotFile(
   folder: Folder,
   name: string,
@@ -288,7 +288,7 @@ async function* encodeAll(
 }
 
 function cancelled(): StorageError {
-  return new StorageError("cancelled", "Snapshot given up: its history is being replaced");
+  return new StorageError("cancelled", "Snapshot cancelled: its history is being replaced");
 }
 
 /** Compression and encryption hold a chunk beyond the next one. */
@@ -297,7 +297,7 @@ async function* copies(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
 }
 
 /**
- * Returns a pipeline's last stage, which writes to a file, syncs it as it grows, and counts bytes.
+ * Returns a pipeline's last stage, which writes to a file, fsyncs it as it grows, and counts bytes.
  * With a key, it encrypts the file.
  */
 function writeTo(

@@ -1,7 +1,7 @@
 /**
- * Decides when a growing snapshot is synced. A sync of the log waits for the snapshot's sync before
- * it, so beside a log in use the steps are small. They grow on a disk that would otherwise spend
- * more than half of the time in these syncs.
+ * Decides when to fsync a growing snapshot. A log fsync queues behind a snapshot fsync, so the
+ * steps are small while the log is in use. They grow if the disk would otherwise spend more than
+ * half its time in these fsyncs.
  */
 
 const KIB = 1024;
@@ -18,7 +18,7 @@ export class SyncSteps {
     this.#isBesideLog = isBesideLog;
   }
 
-  /** Counts written bytes, and returns true if a sync is due. */
+  /** Counts written bytes, and returns true if an fsync is due. */
   wrote(bytes: number, nowMs: number): boolean {
     this.#unsyncedBytes += bytes;
     if (!this.#isBesideLog) return this.#unsyncedBytes >= LARGE_STEP_BYTES;
