@@ -7,7 +7,7 @@ import { formatEntry, pathAt, type Subtree } from "./subtree-format.ts";
 /** Data that servers may refuse with their default settings. */
 const LARGE_BYTES = DEFAULT_JUTE_MAX_BYTES - 1000;
 
-const AGAIN = ". Run the same command again to compare again and to continue";
+const AGAIN = ". Run the same command again to resume";
 
 /** Returns a `SubtreeError` for what the user can act on; otherwise the error itself. */
 export function explainRefusal(error: unknown, subtree: Subtree, root: string): unknown {
@@ -24,19 +24,19 @@ export function explainRefusal(error: unknown, subtree: Subtree, root: string): 
       const problem =
         error.action === "set the ACL of"
           ? "changing its ACL requires the ADMIN permission (a), which this client lacks"
-          : "the ACL of the node or of its parent gives this client no permission";
-      const advice = "'ensemble shell getAcl' shows who has it. Give an identity with --auth-file";
+          : "permission denied by the ACL of the znode or its parent";
+      const advice = "'ensemble shell getAcl' shows who has access. Authenticate with --auth-file";
       const message = `Cannot import '${path}': ${problem}. ${advice}`;
       return new SubtreeError("access", message, { cause: error });
     }
     case "unimplemented": {
       const advice = "start all servers with -Dzookeeper.extendedTypesEnabled=true";
-      const message = `Cannot import '${path}': the servers refuse nodes with a time to live`;
+      const message = `Cannot import '${path}': TTL znodes are disabled on the servers`;
       return new SubtreeError("unsupported", `${message}: ${advice}`, { cause: error });
     }
     case "invalidAcl": {
       const list = aclAt(subtree, root, path) ?? "its ACL";
-      const message = `Cannot import '${path}': the servers do not know an identity of ${list}`;
+      const message = `Cannot import '${path}': the servers reject an identity in ${list}`;
       const advice = "enable its authentication scheme there, or edit the ACL in the file";
       return new SubtreeError("unsupported", `${message}: ${advice}`, { cause: error });
     }
@@ -53,14 +53,14 @@ export function explainSize(error: unknown, ops: readonly TransactionOp[]): unkn
   const isLost =
     error instanceof ZkError && [error, error.cause].some((one) => hasCode(one, "connectionLoss"));
   if (!isLost || op === undefined || bytes < LARGE_BYTES) return error;
-  const problem = `the connection ended at its ${bytes} bytes`;
-  const advice = "all servers need a larger 'jute.maxbuffer' than that";
+  const problem = `the connection closed while writing its ${bytes} bytes`;
+  const advice = "raise 'jute.maxbuffer' above that on all servers";
   const message = `Cannot import '${op.path}': ${problem}: ${advice}`;
   return new SubtreeError("unsupported", message, { cause: error, advice: AGAIN });
 }
 
 export function changedMeanwhile(path: string, cause?: unknown): SubtreeError {
-  const message = `Cannot import '${path}': somebody else has changed it since the comparison`;
+  const message = `Cannot import '${path}': another client has changed it since the comparison`;
   return new SubtreeError("conflict", message, { cause, advice: AGAIN });
 }
 

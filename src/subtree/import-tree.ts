@@ -1,7 +1,7 @@
 /**
- * Brings a subtree back into a running ensemble, with the operations of an ordinary client. Several
- * transactions are on their way at a time, and the servers carry them out in order. If the import
- * is stopped, some of them are done, and the next comparison finds the rest.
+ * Imports a subtree into a running ensemble with ordinary client requests. Transactions are
+ * pipelined, and the servers apply them in order. An interrupted import is partly applied, and the
+ * next comparison finds the rest.
  */
 import { ZkError, type EnsembleClient } from "../client/index.ts";
 import { parentPath, isZooKeeperPath } from "../wire/index.ts";
@@ -13,7 +13,7 @@ import { hasNode, readSubtree, type LiveNode, type OnProgress } from "./read-sub
 import { SubtreeError } from "./subtree-error.ts";
 import { pathAt, type Subtree } from "./subtree-format.ts";
 
-/** Transactions on their way at a time. */
+/** Maximum transactions in flight. */
 const BATCHES_AT_ONCE = 16;
 /** How often an import continues after a lost connection. */
 const TRIES_MAX = 10;
@@ -44,11 +44,11 @@ export async function compareSubtree({
   const { root } = options;
   const serverRoot = root === "/" ? client.chroot || "/" : client.chroot + root;
   if (nodes.some(({ place }) => isZooKeeperPath(pathAt(serverRoot, place)))) {
-    throw new SubtreeError("usage", "Cannot import into '/zookeeper': it belongs to the servers");
+    throw new SubtreeError("usage", "Cannot import into '/zookeeper': the path is reserved");
   }
   const { nodes: present } = await readSubtree(client, root, { passes: 1, onProgress });
   if (present.length === 0 && !(await hasNode(client, parentPath(root)))) {
-    const advice = ", or choose another place with --to";
+    const advice = ", or choose another path with --to";
     const problem = `'${parentPath(root)}' does not exist: create it first`;
     throw new SubtreeError("usage", `Cannot import '${root}': ${problem}`, { advice });
   }
@@ -71,10 +71,10 @@ export async function compareSubtree({
 }
 
 /**
- * Carries out a plan. After a lost connection it compares again, and continues if nobody else has
+ * Executes a plan. After a lost connection it compares again, and continues if nobody else has
  * changed anything.
  *
- * @throws SubtreeError `conflict` when somebody else has changed a node since the comparison;
+ * @throws SubtreeError `conflict` when another writer has changed a node since the comparison;
  *     `access` or `unsupported` when the servers refuse an operation.
  */
 export async function importSubtree(call: SubtreeImport, plan: ImportPlan): Promise<void> {
@@ -105,7 +105,7 @@ export async function importSubtree(call: SubtreeImport, plan: ImportPlan): Prom
   }
 }
 
-/** Sends all steps. After a failure it sends no more, and waits for the answers that are due. */
+/** Sends all steps. After a failure it stops sending, and awaits the outstanding replies. */
 async function carryOut(
   client: EnsembleClient,
   steps: readonly ImportStep[],

@@ -3,7 +3,7 @@ import type { TransactionOp } from "../client/index.ts";
 import { joinPath } from "../wire/index.ts";
 import type { ImportStep } from "./plan-import.ts";
 
-/** Operations that are sent together. Those of a `multi` are all carried out, or none. */
+/** Operations that are sent together. Those of a `multi` are all executed, or none. */
 export type Batch =
   | { readonly type: "multi"; readonly ops: readonly TransactionOp[]; readonly changeCount: number }
   /** Requests of their own, because transactions cannot set ACLs. */

@@ -1,6 +1,6 @@
 /**
  * Compares a subtree with what an ensemble has, and decides on the operations that make both equal.
- * Each operation names the versions that were compared, so it fails if somebody else has changed
+ * Each operation names the versions that were compared, so it fails if another writer has changed
  * the node since.
  */
 import { CHILD_COUNTER_MAX } from "../tree/index.ts";
@@ -15,7 +15,7 @@ const RAISE_FEASIBLE_MAX = 999_999_999;
 /** One operation. Paths are those of the ensemble. */
 export type ImportStep =
   | { readonly type: "create"; readonly path: string; readonly node: SubtreeNode }
-  /** Gives out the next `count` numbers for sequential children, to nobody. */
+  /** Skips the next `count` sequence numbers. */
   | { readonly type: "raise"; readonly path: string; readonly count: number }
   | {
       readonly type: "setData";
@@ -32,7 +32,7 @@ export type ImportStep =
   | { readonly type: "delete"; readonly path: string; readonly version: number };
 
 export interface ImportPlan {
-  /** In the order in which they can be carried out. */
+  /** In the order in which they can be executed. */
   readonly steps: readonly ImportStep[];
   /** Number of nodes by what happens to them. */
   readonly created: number;
@@ -41,7 +41,7 @@ export interface ImportPlan {
   readonly unchanged: number;
   /** Nodes that the subtree does not have, and that stay. */
   readonly extra: number;
-  /** Paths whose counter is not raised, because the subtree has it at its end. */
+  /** Paths whose sequence counter is not raised, because it is exhausted in the subtree. */
   readonly usedUp: readonly string[];
 }
 
@@ -95,7 +95,7 @@ export function planImport(
     // The first child comes before the raise, because a container that has lost its last child is
     // deleted by the servers.
     if (first !== undefined) create(first);
-    // No number is higher, and a parent that got this counter could number no child.
+    // With an exhausted counter, the parent could not create any sequential child.
     if (count > 0 && node.counter === CHILD_COUNTER_MAX) usedUp.push(path);
     else if (count > 0) {
       if (count > options.raiseMax) throw tooFar(path, count, options.raiseMax);
@@ -133,7 +133,7 @@ function completeAcls(
     const old = live.get(node.place)?.acl;
     const acl = node.acl.length > 0 ? node.acl : (old ?? after.get(parentPlace(node.place)));
     if (acl === undefined) {
-      const expected = "expected 'acl' in its line, because it is new and the top of the file";
+      const expected = "expected 'acl' in its line, because it is new and is the subtree root";
       throw new SubtreeError("file", `Cannot import '${pathAt(root, node.place)}': ${expected}`);
     }
     after.set(node.place, keepsPresent ? (old ?? acl) : acl);
@@ -141,7 +141,7 @@ function completeAcls(
   });
 }
 
-/** Returns the children of each node, by the place of the parent. */
+/** Returns the children of each node, by the relative path of the parent. */
 function groupByParent(nodes: readonly SubtreeNode[]): Map<string, SubtreeNode[]> {
   const children = new Map<string, SubtreeNode[]>();
   for (const node of nodes) {
@@ -174,15 +174,15 @@ function isSameData(left: Buffer | null, right: Buffer | null): boolean {
 }
 
 function occupied(path: string): SubtreeError {
-  const state = "an ephemeral node of a client's session is there";
+  const state = "an ephemeral znode exists at that path";
   return new SubtreeError("conflict", `Cannot import '${path}': ${state}`);
 }
 
 function tooFar(path: string, count: number, max: number): SubtreeError {
-  const needed = `the counter of its sequential children must rise by ${count}`;
-  const limit = `each number is a transaction's work. At most ${max} are skipped`;
+  const needed = `its sequence counter must rise by ${count}`;
+  const limit = `each increment costs a write. The limit is ${max}`;
   const allow = count > RAISE_FEASIBLE_MAX ? "" : `--raise-max ${count} allows it, and `;
-  const advice = `: ${allow}--no-counters leaves the counters`;
+  const advice = `: ${allow}--no-counters leaves counters unchanged`;
   return new SubtreeError("too-far", `Cannot import '${path}': ${needed}, and ${limit}`, {
     advice,
   });

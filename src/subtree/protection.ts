@@ -60,7 +60,7 @@ export async function protectAcls(
 }
 
 export function describeExposed(path: string): string {
-  const reason = "it has no closed ACL to inherit, so ensemble.acl.inherit does not protect it";
+  const reason = "it has no restrictive ACL to inherit, so ensemble.acl.inherit has no effect";
   const advice = "Restrict it with 'ensemble shell setAcl -R'";
   return `the new znode '${path}' is public: ${reason}. ${advice}`;
 }
@@ -70,7 +70,7 @@ function opens(before: readonly Acl[] | undefined, after: readonly Acl[]): boole
   return (publicPerms(after) & ~(before ? publicPerms(before) : 0)) !== 0;
 }
 
-/** Whether `path` is at, below or above an inheriting path. A reload may change the answer. */
+/** Whether `path` is at, below or above an inheriting path. A reload may change the response. */
 export async function isProtected(client: EnsembleClient, path: string): Promise<boolean> {
   try {
     await retry(() => client.getAcl(joinPath(path, PROTECTION_PROBE)));

@@ -1,8 +1,8 @@
 /**
  * Reads a subtree from a running ensemble, as any client can, while others may write. First it
- * reads the data of all nodes, and then their ACLs. Each answer has the node's stat. If no stat has
- * changed from the first to the second answer, the nodes are those of one moment: the one between
- * the two passes. Otherwise it reads again what has changed, and checks again.
+ * reads the data of all nodes, and then their ACLs. Each response has the node's stat. If no stat
+ * has changed from the first to the second response, the nodes are those of one point in time: the
+ * one between the two passes. Otherwise it reads again what has changed, and checks again.
  *
  * A client cannot see whether a node is a container or has a time to live.
  */
@@ -219,8 +219,8 @@ export function isHidden({ id }: Acl): boolean {
 }
 
 function refusedRead(path: string, cause: ZkError): SubtreeError {
-  const needed = "this needs the permissions to read and to administer each node";
-  const advice = "Give an identity with --auth-file";
+  const needed = "the READ and ADMIN permissions are required on every znode";
+  const advice = "Authenticate with --auth-file";
   const message = `Cannot read '${path}' and its ACL: ${needed}. ${advice}`;
   return new SubtreeError("access", message, { cause });
 }

@@ -6,7 +6,7 @@ export type SubtreeErrorCode =
   | "usage"
   /** The file with the subtree is not valid. */
   | "file"
-  /** Somebody else has changed a node meanwhile, or a node is in the way. */
+  /** Another writer has changed a node meanwhile, or a node is in the way. */
   | "conflict"
   /** The client has no permission. */
   | "access"

@@ -1,7 +1,7 @@
 /**
  * A subtree as text, with one JSON object per line. The first line describes the file. Each other
  * line is a node. Nodes are in order of path, so parents come before their children, and two
- * exports of the same nodes differ only in their first line. People may add lines, and leave `acl`,
+ * exports of the same nodes differ only in their first line. Users may add lines, and leave `acl`,
  * `kind` and `counter` out of them.
  */
 import { isUtf8 } from "node:buffer";
@@ -16,7 +16,7 @@ const FORMAT = 1;
 const TTL_MS_MAX = 2 ** 40 - 1;
 const COUNTER_MAX = 2 ** 31 - 1;
 
-/** A `Set` holds little more. */
+/** Just below the maximum size of a `Set`. */
 const NODES_MAX = 16_000_000;
 const QUOTE_LENGTH_MAX = 200;
 
@@ -37,13 +37,13 @@ export interface SubtreeNode {
 
 export interface SubtreeHeader {
   readonly path: string;
-  /** The moment of the subtree. */
+  /** The zxid at which the subtree was read. */
   readonly zxid: bigint;
-  /** Time of that moment; for a live ensemble the time of the export. */
+  /** Time of that zxid; for a live ensemble, the time of the export. */
   readonly timeMs: number;
   /** The servers or the archive. */
   readonly source: string;
-  /** Whether all nodes are of one moment. */
+  /** Whether all znodes are from the same point in time. */
   readonly isConsistent: boolean;
   /** Whether the kinds of the nodes are known; if not, all are `persistent`. */
   readonly hasKinds: boolean;
@@ -61,7 +61,7 @@ export function pathAt(root: string, place: string): string {
   return root === "/" ? place : `${root}${place}`;
 }
 
-/** Returns the place of `path` in the subtree at `root`; null if it is outside. */
+/** Returns the relative path of `path` in the subtree at `root`; null if it is outside. */
 export function placeIn(root: string, path: string): string | null {
   if (path === root) return "";
   if (root === "/") return path;
@@ -139,9 +139,9 @@ export class SubtreeParser {
       throw this.#notWhole("it is empty: expected a subtree from 'ensemble export'");
     const count = this.#nodes.length;
     if (count < this.#expected) {
-      const found = `it has ${count} nodes, and its first line says ${this.#expected}`;
+      const found = `it has ${count} znodes, but its first line says ${this.#expected}`;
       const advice = "If you have removed lines, correct 'nodes' there";
-      throw this.#notWhole(`${found}: expected a whole file. ${advice}`);
+      throw this.#notWhole(`${found}: the file may be truncated. ${advice}`);
     }
     // Added lines could make up for those that were cut off.
     const hasAdditions = count > this.#expected || this.#hasShortLines;
@@ -149,7 +149,7 @@ export class SubtreeParser {
     if (hasAdditions && this.#last !== undefined && !this.#nodes.some(isLast)) {
       const found = `it lacks '${this.#last}', the last node of the export`;
       const advice = "If you have removed that node, remove 'last' from the first line";
-      throw this.#notWhole(`${found}: expected a whole file. ${advice}`);
+      throw this.#notWhole(`${found}: the file may be truncated. ${advice}`);
     }
     return { ...header, nodes: this.#nodes };
   }
@@ -176,12 +176,12 @@ export class SubtreeParser {
     if (type !== TYPE) throw this.#wrong("expected a subtree from 'ensemble export'");
     if (format !== FORMAT) throw this.#wrongField("format", format, `${FORMAT}`);
     if (typeof path !== "string" || pathProblem(path) !== undefined) {
-      throw this.#wrongField("path", path, "the path of a node");
+      throw this.#wrongField("path", path, "a znode path");
     }
     this.#expected = this.#readCount("nodes", nodes, Number.MAX_SAFE_INTEGER);
-    if (this.#expected === 0) throw this.#wrongField("nodes", nodes, "at least the node itself");
+    if (this.#expected === 0) throw this.#wrongField("nodes", nodes, "at least 1");
     if (last !== undefined && typeof last !== "string") {
-      throw this.#wrongField("last", last, "the path of a node");
+      throw this.#wrongField("last", last, "a znode path");
     }
     this.#last = last;
     const isZxid = typeof zxid === "string" && /^0x[0-9a-f]{1,16}$/u.test(zxid);
@@ -204,14 +204,14 @@ export class SubtreeParser {
     if (["acl", "kind", "counter"].some((field) => !(field in fields))) this.#checkShort(fields);
     const place = this.#readPlace(fields["path"], root);
     if (acl !== undefined && (!Array.isArray(acl) || acl.length === 0)) {
-      throw this.#wrongField("acl", acl, "a list of texts like 'world:anyone:cdrwa'");
+      throw this.#wrongField("acl", acl, "a list of strings like 'world:anyone:cdrwa'");
     }
     if (kind !== "persistent" && kind !== "container" && kind !== "ttl") {
       throw this.#wrongField("kind", kind, "'persistent', 'container' or 'ttl'");
     }
     const hasTtl = kind === "ttl";
     if (hasTtl !== (ttlMs !== undefined) || ttlMs === 0) {
-      throw this.#wrongField("ttlMs", ttlMs, "milliseconds from 1, for nodes of kind 'ttl' only");
+      throw this.#wrongField("ttlMs", ttlMs, "at least 1 ms, and only for znodes of kind 'ttl'");
     }
     return {
       place,
@@ -235,7 +235,7 @@ export class SubtreeParser {
     const isPath = typeof path === "string" && pathProblem(path) === undefined;
     const place = isPath ? placeIn(root, path) : null;
     if (place === null) throw this.#wrongField("path", path, `a path below '${root}'`);
-    if (this.#places.has(place)) throw this.#wrong(`'${String(path)}' is there twice`);
+    if (this.#places.has(place)) throw this.#wrong(`'${String(path)}' appears twice`);
     const parent = parentPath(place);
     if (place !== "" && !this.#places.has(parent === "/" ? "" : parent)) {
       throw this.#wrong(`'${String(path)}' comes before its parent: expected the parent first`);
@@ -248,7 +248,7 @@ export class SubtreeParser {
     if (typeof base64 === "string" && data === undefined) {
       const bytes = Buffer.from(base64, "base64");
       if (bytes.toString("base64") === base64) return bytes;
-      throw this.#wrongField("base64", base64.slice(0, 40), "base64 with its padding");
+      throw this.#wrongField("base64", base64.slice(0, 40), "padded base64");
     }
     if (data === null && base64 === undefined) return null;
     if (typeof data === "string" && base64 === undefined) return Buffer.from(data, "utf8");
@@ -264,7 +264,7 @@ export class SubtreeParser {
   #readCount(field: string, value: unknown, max: number): number {
     const isCount = typeof value === "number" && Number.isInteger(value);
     if (isCount && value >= 0 && value <= max) return value;
-    throw this.#wrongField(field, value, `a whole number from 0 to ${max}`);
+    throw this.#wrongField(field, value, `an integer from 0 to ${max}`);
   }
 
   #wrongField(field: string, value: unknown, expected: string): SubtreeError {
@@ -292,7 +292,7 @@ function parseEntry(text: string): Acl | null {
   return { perms: bits.reduce((perms, bit) => perms | bit, 0), id: { scheme, id } };
 }
 
-/** Returns the place of a node's parent. The place of the root is "". */
+/** Returns the relative path of a node's parent. The relative path of the root is "". */
 export function parentPlace(place: string): string {
   return place.slice(0, place.lastIndexOf("/"));
 }

@@ -94,7 +94,7 @@ test("ephemeral nodes of clients stay, with the nodes above them", () => {
   expect(plan.extra).toBe(2);
   const occupied = (): unknown =>
     planImport([node(""), node("/a"), node("/a/b")], present, options);
-  expect(occupied).toThrow("Cannot import '/app/a/b': an ephemeral node");
+  expect(occupied).toThrow("Cannot import '/app/a/b': an ephemeral znode");
 });
 
 test("a counter that is too far away is refused before anything changes", () => {
@@ -109,7 +109,7 @@ test("a counter that is too far away is refused before anything changes", () => 
 test("a counter that is used up begins again, and one that is nearly so needs consent", () => {
   const plan = (counter: number) => planImport([node("", { counter })], [live("")], options);
   expect(plan(CHILD_COUNTER_MAX)).toMatchObject({ steps: [], usedUp: [options.root] });
-  expect(() => plan(CHILD_COUNTER_MAX - 1)).toThrow(/are skipped: --no-counters/u);
+  expect(() => plan(CHILD_COUNTER_MAX - 1)).toThrow(/limit is \d+: --no-counters/u);
 });
 
 test("transactions have all operations in order, and are bounded", () => {

@@ -1,7 +1,7 @@
 /**
- * Makes the target equal to the source, many places at a time. A visit reads a place on both sides,
- * takes one step, and names the places to visit next. So parents are created before their children
- * and deleted after them, in whatever order the visits begin.
+ * Reconciles the target with the source, many paths at a time. A visit reads one relative path on
+ * both sides, takes one step, and returns the paths to visit next. So parents are created before
+ * their children and deleted after them, in whatever order the visits begin.
  */
 import { ZkError, hasCode } from "../../client/index.ts";
 import { ReadBacklog } from "../../recipes/index.ts";
@@ -33,7 +33,7 @@ export interface CopierParts {
   readonly ending: AbortController;
 }
 
-/** What the replay has done at a place since a visit to it began. */
+/** What the replay has done at a relative path since a visit to it began. */
 interface Visit {
   replay: "none" | "begun" | "done";
 }
@@ -45,7 +45,7 @@ export class Copier {
    */
   awaitReplay: (() => Promise<void>) | undefined;
   readonly #visits = new Map<string, Visit>();
-  /** Places whose copy may have the wrong ACL, each with a token of the latest reason. */
+  /** Paths whose copy may have a stale ACL, each with a token for the latest invalidation. */
   readonly #doubted = new Map<string, object>();
   readonly #parts: CopierParts;
   readonly #backlog = this.#backlogOf((place) => {
@@ -53,25 +53,25 @@ export class Copier {
     this.#visits.set(place, visit);
     return this.#visit(place, visit).finally(() => this.#visits.delete(place));
   });
-  /** Places whose next visit leads to everything below them. */
+  /** Paths whose next visit is recursive. */
   readonly #deep = new Set([""]);
-  /** Places that could not be created, by the parent that they wait for. */
+  /** Paths that could not be created, by the parent that they wait for. */
   readonly #orphans = new Map<string, Set<string>>();
 
-  /** Begins to visit all places. */
+  /** Begins to visit all paths. */
   constructor(parts: CopierParts) {
     this.#parts = parts;
     for (const place of ["", ...parts.status.troubledPlaces()]) this.add(place);
   }
 
-  /** @param isDoubted whether the replay must leave the place alone until it is visited. */
+  /** @param isDoubted whether the replay must leave the relative path alone until it is visited. */
   add(place: string, isDoubted = false): void {
     if (!this.#parts.reader.covers(place)) return;
     if (isDoubted) this.#doubted.set(place, {});
     this.#backlog.add(place, false);
   }
 
-  /** Lets the next visit to a place lead to everything below it. */
+  /** Makes the next visit to a path recursive. */
   deepen(place: string): void {
     this.#deep.add(place);
   }
@@ -90,7 +90,7 @@ export class Copier {
     if (visit !== undefined) visit.replay = "done";
   }
 
-  /** Resolves when all places that were added before the call are dealt with. */
+  /** Resolves when all paths that were added before the call are dealt with. */
   async settled(): Promise<void> {
     await this.#backlog.settled();
     this.#parts.ending.signal.throwIfAborted();
@@ -153,11 +153,11 @@ export class Copier {
 
   plan(place: string, pair: Pair): Plan {
     const { target, onConflict } = this.#parts.options;
-    if (place === "" && pair.original === null) throw new Interruption("The source is gone");
+    if (place === "" && pair.original === null) throw new Interruption("The source was deleted");
     return pathAt(target.root, place) === "/" ? {} : planStep(pair, onConflict);
   }
 
-  /** Follows the plan for a place. Returns the places to visit because of it. */
+  /** Follows the plan for a relative path. Returns the paths to visit because of it. */
   async #follow(
     place: string,
     pair: Pair,

@@ -1,4 +1,4 @@
-/** The errors that end a mirror, and the one after which it begins again. */
+/** Fatal mirror errors, and the interruption after which a mirror restarts its run. */
 import { CodedError } from "../../base/index.ts";
 
 export type MirrorErrorCode =
@@ -6,7 +6,7 @@ export type MirrorErrorCode =
   | "usage"
   /** The source is missing, unreadable, or not the one that was copied before. */
   | "source"
-  /** The state at the target is missing, unreadable or damaged. */
+  /** The state at the target is missing, unreadable or corrupt. */
   | "state"
   /** A one-time copy could not begin or was cut short. */
   | "unfinished"

@@ -7,10 +7,10 @@ import { phases, type MirrorStatus } from "./mirror-status.ts";
 export function createMirrorRegistry(status: MirrorStatus): Registry {
   const registry = new Registry();
   collectDefaultMetrics({ register: registry });
-  addGauge(registry, "ensemble_mirror_lag_seconds", "How old the copy may be", () => {
+  addGauge(registry, "ensemble_mirror_lag_seconds", "Upper bound on the replication lag", () => {
     return status.report().lagSeconds;
   });
-  addGauge(registry, "ensemble_mirror_problems", "Nodes that are not copied", () => {
+  addGauge(registry, "ensemble_mirror_problems", "Znodes that cannot be replicated", () => {
     return status.report().problemCount;
   });
   new Gauge({
@@ -24,7 +24,7 @@ export function createMirrorRegistry(status: MirrorStatus): Registry {
   });
   new Counter({
     name: "ensemble_mirror_writes_total",
-    help: "Changes of nodes at the target",
+    help: "Znode writes at the target",
     labelNames: ["kind"],
     registers: [registry],
     collect() {

@@ -1,12 +1,12 @@
 /**
- * What a mirror is told to do. A place is a path relative to the root of a subtree: "" is the root
- * and "/a" is its child. So a node and its copy have the same place.
+ * Mirror options. A `place` is a path relative to the subtree root: "" is the root and "/a" is its
+ * child. A znode and its copy have the same relative path.
  */
 import type { EnsembleClient } from "../../client/index.ts";
 import type { Acl } from "../../wire/index.ts";
 import type { PlaceFilter } from "./place-filter.ts";
 
-/** What happens to a node at the target that somebody else has written. */
+/** What happens to a node at the target that another writer has written. */
 export type ConflictPolicy = "keep" | "overwrite" | "fail";
 
 /** The source or the target. */
@@ -41,6 +41,6 @@ export interface MirrorOptions {
   readonly rescanMs: number;
   /** Whether to end when the target has caught up. */
   readonly isOnce: boolean;
-  /** Whether the source at the start may be another one than the one that was copied before. */
+  /** Whether to accept, at startup, a different source from the one previously mirrored. */
   readonly acceptsSource: boolean;
 }

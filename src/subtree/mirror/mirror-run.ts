@@ -60,7 +60,7 @@ export class MirrorRun {
     const { path: lockNode } = await this.#takeLock(state);
     const fence = { lockNode, switchVersion, signal: ending.signal };
     const writer = new TargetWriter(state, target.root, fence);
-    // The copier begins with all places, so it needs no earlier events.
+    // The copier begins with all paths, so it needs no earlier events.
     let copier: Copier | null = null;
     const changes = options.isOnce ? null : await this.#openChanges();
     const reader = new PairReader(this.#sides, state, options, status);
@@ -103,7 +103,7 @@ export class MirrorRun {
     }
   }
 
-  /** The next run compares everything, so it needs no changes that are gone. */
+  /** Lost changes only restart the run, because the next run compares everything. */
   #fail(error: unknown): void {
     if (hasCode(error, "tooOld", "otherHistory", "noAuth", "unimplemented", "quotaExceeded")) {
       this.#interrupt(messageOf(error));
@@ -121,7 +121,7 @@ export class MirrorRun {
     const awaitReplay = async (): Promise<void> => replay?.reach(client.lastZxidSeen);
     const publish = (): Promise<void> =>
       writer.commit(state.toWrite("progress", status.progress()));
-    // The events of earlier writes come before the answer to a sync.
+    // The events of earlier writes come before the response to a sync.
     const catchUp = (): Promise<void> =>
       status.measure(async () => {
         await client.sync();
@@ -166,7 +166,7 @@ export class MirrorRun {
     this.#atEnd(() => state.client.removeWatcher(state.pathOf("switch"), watch));
     this.#ending.signal.throwIfAborted();
     if (!value.isStopped) return stat.version;
-    if (this.#options.isOnce) throw this.#cannotBegin("it needs 'ensemble mirror resume' first");
+    if (this.#options.isOnce) throw this.#cannotBegin("run 'ensemble mirror resume' first");
     this.#status.enter("stopped");
     return unlessAborted(this.#ending.signal, new Promise<never>(() => undefined));
   }
@@ -177,7 +177,7 @@ export class MirrorRun {
     const free = await lock.tryAcquire({ signal });
     if (free === null) {
       if (this.#options.isOnce && !this.#status.wasActive) {
-        throw this.#cannotBegin("another process has its lock");
+        throw this.#cannotBegin("another process holds its lock");
       }
       this.#status.enter("standby");
     }
@@ -203,7 +203,7 @@ export class MirrorRun {
     } catch (error) {
       if (!hasCode(error, "unimplemented")) throw error;
       const expected = "expected Ensemble, or ZooKeeper 3.6 or later";
-      throw new MirrorError("usage", `The ${name} has no persistent watches: ${expected}`);
+      throw new MirrorError("usage", `The ${name} lacks persistent watches: ${expected}`);
     }
     this.#atEnd(() => client.removeWatcher(root, watcher));
   }

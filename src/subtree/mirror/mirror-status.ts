@@ -64,9 +64,7 @@ export class MirrorStatus {
     return this.#wasActive;
   }
 
-  /**
-   * Notes a failed run. Returns false if the mirror has never worked, and has tried long enough.
-   */
+  /** Records a failed run. Returns false if the mirror never worked and its retries timed out. */
   failed(reason: string): boolean {
     const failures = (this.#failures = extendStreak(
       this.#failures,
@@ -92,7 +90,7 @@ export class MirrorStatus {
     this.#onEvent({ event: "phase", phase, reason });
   }
 
-  /** Notes that this process begins to copy. The lag goes on from the stored progress. */
+  /** Notes that this process begins to copy. The lag continues from the stored progress. */
   tookOver({ caughtUpMs }: Progress): void {
     this.#wasActive = true;
     this.#caughtUpMs = caughtUpMs;

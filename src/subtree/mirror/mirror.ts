@@ -49,8 +49,8 @@ export class Mirror {
   }
 
   /**
-   * Keeps a session while it may live, because only that session can give up its lock early. After
-   * that it makes a new client: the former one would never accept servers that have lost data.
+   * Keeps a session while it may be alive, because only it can release its lock early. Then creates
+   * a new client, because the old one would reject servers that have lost data.
    */
   async #reach(name: keyof Sides, stop: AbortSignal): Promise<Side> {
     const { root, connect } = this.#options[name];

@@ -1,6 +1,6 @@
 /**
- * Recognises a source. Addresses change and clients cannot ask for the identity of an ensemble, so
- * the creation of the root stands for it. "/" is alike everywhere, so its oldest children are used.
+ * Identifies a source. Addresses change and clients cannot query an ensemble's identity, so this
+ * uses the root's czxid and ctime. "/" is the same everywhere, so its oldest children are used.
  */
 import { hasCode, type EnsembleClient } from "../../client/index.ts";
 import { orNull } from "../../recipes/index.ts";
@@ -21,7 +21,7 @@ export async function readOrigin({ client, root }: Side): Promise<Origin> {
   } catch (error) {
     if (hasCode(error, "noNode")) throw refusal(root, "it does not exist");
     if (!hasCode(error, "noAuth")) throw error;
-    throw refusal(root, "no permission. Expected an identity in --source-auth-file that may read");
+    throw refusal(root, "permission denied. Pass credentials with READ in --source-auth-file");
   }
   const candidates = paths.filter((path) => !isReserved(path)).slice(0, CANDIDATES_MAX);
   const stats = await Promise.all(candidates.map((path) => statOf(client, path)));
@@ -30,7 +30,7 @@ export async function readOrigin({ client, root }: Side): Promise<Origin> {
     .sort((left, right) => Number(left.stat.czxid - right.stat.czxid))
     .slice(0, LANDMARKS_MAX)
     .map(({ path, stat }) => ({ path, birth: birthOf(stat) }));
-  if (landmarks.length === 0) throw refusal(root, "it has no persistent node that can be read");
+  if (landmarks.length === 0) throw refusal(root, "it has no readable persistent znode");
   return { root, landmarks };
 }
 
@@ -41,9 +41,9 @@ export async function checkOrigin({ client, root }: Side, known: Origin): Promis
   if (isKnown && root === known.root) return;
   const reason =
     root === known.root
-      ? "it was recreated, or this is another ensemble than before"
+      ? "it was recreated, or this is a different ensemble"
       : `the target is a copy of '${known.root}'`;
-  const advice = "If it is right, add --accept-source, which deletes the copies that it lacks";
+  const advice = "If intended, add --accept-source, which deletes copies missing from this source";
   throw refusal(root, `${reason}.\n${advice}`);
 }
 

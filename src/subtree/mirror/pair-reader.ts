@@ -1,4 +1,4 @@
-/** Reads a place at the source and at the target, with all requests under way together. */
+/** Reads a relative path from the source and the target concurrently. */
 import { hasCode } from "../../client/index.ts";
 import { childrenOf, orNull } from "../../recipes/index.ts";
 import type { Acl } from "../../wire/index.ts";
@@ -32,7 +32,7 @@ export class PairReader {
     this.allowsOpen = options.allowsOpen === true || options.acl !== null;
   }
 
-  /** Whether the mirror deals with this place. */
+  /** Whether the mirror deals with this relative path. */
   covers(place: string): boolean {
     const { source, target, filter } = this.#options;
     return (
@@ -73,7 +73,7 @@ export class PairReader {
     return typeof copy === "string" ? `at the target, ${copy}` : { copy, receipt };
   }
 
-  /** Returns the covered places of the children on either side. */
+  /** Returns the covered paths of the children on either side. */
   async children(place: string, { original, copy }: SeenPair): Promise<string[]> {
     const list = async (
       { client, root }: Side,
@@ -101,7 +101,7 @@ async function readNode(
     for (;;) {
       const [node, { acl, stat }] = await Promise.all([client.getData(path), client.getAcl(path)]);
       if (acl.some(isHidden) && stat.ephemeralOwner === 0n) {
-        return "the mirror needs the permission to administer it, to see its whole ACL";
+        return "the mirror needs the ADMIN permission to read its full ACL";
       }
       // The ACL must be the one that protected this data.
       if (stat.czxid === node.stat.czxid && stat.aversion === node.stat.aversion) {
@@ -110,7 +110,7 @@ async function readNode(
     }
   } catch (error) {
     if (hasCode(error, "noNode")) return null;
-    if (hasCode(error, "noAuth")) return "the mirror needs the permission to read it";
+    if (hasCode(error, "noAuth")) return "the mirror needs the READ permission";
     throw error;
   }
 }

@@ -36,7 +36,7 @@ function parsePattern(option: string, text: string): Pattern {
   if (!/^(\/[^/]+)+$/u.test(text)) refuse("a path below the source's root, such as /jobs/*/log");
   const pattern = text.split("/").slice(1);
   if (option === "--include" && pattern.includes(ANY_LEVELS)) {
-    refuse("no '**', because every node could be on the way to a match");
+    refuse("a pattern without '**', which would make every znode a possible ancestor of a match");
   }
   return pattern;
 }

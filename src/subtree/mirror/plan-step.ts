@@ -12,7 +12,7 @@ export interface SeenNode {
 
 type Original = Omit<SeenNode, "stat">;
 
-/** All that is known about a place. Null stands for a node that does not exist. */
+/** All that is known about a relative path. Null stands for a node that does not exist. */
 export interface Pair {
   /** With the ACL that its copy must have. An ephemeral node counts as missing. */
   readonly original: Original | null;
@@ -31,7 +31,7 @@ export type Step =
   /** Deletes a receipt whose node is gone. */
   | { readonly type: "forget" };
 
-/** With both a step and a conflict, the step overwrites what somebody else has written. */
+/** With both a step and a conflict, the step overwrites what another writer has written. */
 export interface Plan {
   readonly step?: Step;
   readonly conflict?: string;
@@ -43,7 +43,7 @@ export function planStep({ original, copy, receipt }: Pair, policy: ConflictPoli
     return receipt === null ? {} : { step: { type: "forget" } };
   }
   const { stat } = copy;
-  if (stat.ephemeralOwner !== 0n) return { conflict: "it is an ephemeral node of the target" };
+  if (stat.ephemeralOwner !== 0n) return { conflict: "it is an ephemeral znode at the target" };
   const step: Step | null = original === null ? { type: "delete", stat } : change(original, copy);
   // The deletion of the last child leads back to this node.
   const plan = step === null || (step.type === "delete" && stat.numChildren > 0) ? {} : { step };
@@ -52,7 +52,7 @@ export function planStep({ original, copy, receipt }: Pair, policy: ConflictPoli
     return receipt !== null || policy === "overwrite" ? { step: { type: "adopt", stat } } : {};
   }
   const conflict =
-    receipt === null ? "the mirror did not write it" : "somebody has changed the copy";
+    receipt === null ? "the mirror did not write it" : "another client changed the copy";
   if (policy !== "overwrite") return { conflict };
   return "step" in plan ? { step, conflict } : {};
 }

@@ -1,4 +1,4 @@
-/** Prepares a target, and refuses one that overlaps its source or another mirror's target. */
+/** Prepares a target, and rejects one that overlaps its source or another mirror's target. */
 import { randomUUID } from "node:crypto";
 import { hasCode, type EnsembleClient } from "../../client/index.ts";
 import { childrenOf, orNull } from "../../recipes/index.ts";
@@ -27,7 +27,7 @@ export async function prepareTarget(sides: Sides, origin: Origin): Promise<Store
     return state;
   } catch (error) {
     if (!hasCode(error, "noAuth")) throw error;
-    const expected = "expected an identity in --target-auth-file that may create nodes there";
+    const expected = "pass credentials with the CREATE permission in --target-auth-file";
     throw new MirrorError("state", `Cannot write '${STATES_PATH}' at the target: ${expected}`);
   }
 }

@@ -1,7 +1,7 @@
 /**
- * Repeats the source's transactions at the target, if the source sends them (decision 0034).
- * Several make one multi, and none is split. What cannot be repeated goes to the copier, as do all
- * transactions that the first comparison may have seen.
+ * Replays the source's transactions at the target, if the source streams them (decision 0034). They
+ * are batched into multis, and never split. The copier handles those that cannot be replayed, and
+ * all that the initial comparison may have seen.
  */
 import { MultiError, hasCode, type ChangeSet } from "../../client/index.ts";
 import { unlessAborted } from "../../recipes/index.ts";
@@ -12,18 +12,18 @@ import type { Copier, CopierParts } from "./copier.ts";
 import type { Pair } from "./plan-step.ts";
 import type { PlacedStep } from "./target-writer.ts";
 
-/** A group takes no further transaction above these. */
+/** Size limits of a batch. */
 const GROUP_PLACES = 200;
 const GROUP_BYTES = 256 * 1024;
 /** Leaves room below the usual limit of a request. */
 const MULTI_BYTES_MAX = 1_000_000;
-/** What a change takes besides its path and data, with its receipt. */
+/** Overhead of a change and its receipt, excluding path and data. */
 const CHANGE_BYTES = 400;
-/** Hidden nodes may be excluded ones, or gone already. So searches get this share of the time. */
+/** Share of time for rescans. Limited, because hidden znodes may be excluded or deleted. */
 const SEARCH_SHARE = 0.1;
 const WAITING_MAX = 256;
 
-/** What a group of transactions has made of a node. */
+/** The net effect of a batch of transactions on a znode. */
 interface Outcome {
   /** The last change of its data; null if it is gone or ephemeral. */
   readonly last: Extract<Change, { type: "create" | "setData" }> | null;
@@ -112,7 +112,7 @@ export class Replay {
     const place = placeIn(this.#parts.options.source.root, change.path);
     if (place === null || !this.#parts.reader.covers(place)) return;
     if (!isOwn || change.type === "setAcl") {
-      // What happened below a closed node was hidden.
+      // The previous ACL may have hidden changes below this znode.
       if (change.type === "setAcl") this.#copier.deepen(place);
       this.#copier.add(place, change.type !== "setData");
       return;
@@ -177,7 +177,7 @@ export class Replay {
     });
   }
 
-  /** Returns null if the copier must look at the place. */
+  /** Returns null if the copier must look at the relative path. */
   #plan(
     place: string,
     { last, wasDeleted }: Outcome,

@@ -86,7 +86,7 @@ export function encodeStored(value: Stored[keyof Stored]): string {
   return JSON.stringify({ format: FORMAT, ...value });
 }
 
-/** @throws MirrorError `state` for another format or damaged data. */
+/** @throws MirrorError `state` for another format or corrupt data. */
 export function decodeStored<Name extends keyof Stored>(
   name: Name,
   path: string,

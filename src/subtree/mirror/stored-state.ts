@@ -1,6 +1,4 @@
-/**
- * The nodes at the target in which a mirror keeps its state. `docs/operate/mirror.md` lists them.
- */
+/** The znodes at the target that hold a mirror's state. See `docs/operate/mirror.md`. */
 import { createHash } from "node:crypto";
 import { hasCode } from "../../client/index.ts";
 import type { EnsembleClient, ReadOptions, TransactionOp } from "../../client/index.ts";
@@ -14,7 +12,7 @@ import type { Side } from "./mirror-options.ts";
 import { STATES_PATH, decodeStored, encodeStored } from "./state-format.ts";
 import type { Origin, Stored } from "./state-format.ts";
 
-/** Receipts are spread over folders, so that no list of children gets too long for a reply. */
+/** Receipts are sharded, so that no child list exceeds the reply size limit. */
 const FOLDER_COUNT = 64;
 
 const creatorOnly: readonly Acl[] = [{ perms: Perms.all, id: { scheme: "auth", id: "" } }];

@@ -30,7 +30,7 @@ export class TargetWriter {
   readonly #root: string;
   readonly #signal: AbortSignal;
   readonly #checks: readonly TransactionOp[];
-  /** Places with a write under way whose event has not arrived. */
+  /** Paths with a write in flight whose event has not arrived. */
   readonly #echoes = new Set<string>();
 
   constructor(state: StoredState, root: string, { lockNode, switchVersion, signal }: Fence) {
@@ -43,7 +43,7 @@ export class TargetWriter {
     ];
   }
 
-  /** Whether an event stems from an own write. It returns true at most once for each write. */
+  /** Whether this writer caused an event. Returns true at most once per write. */
   takeEcho(place: string): boolean {
     return this.#echoes.delete(place);
   }
@@ -59,11 +59,11 @@ export class TargetWriter {
         throw new Interruption("The mirror was stopped, or this process has lost the lock");
       }
       if (!isReserved(error.path ?? "")) throw error;
-      throw new MirrorError("state", `The target refuses the mirror's state. ${error.message}`);
+      throw new MirrorError("state", `Cannot write mirror state to the target. ${error.message}`);
     }
   }
 
-  /** @throws ZkError when the target refuses the step, or the copy has changed meanwhile. */
+  /** @throws ZkError when the target rejects the step, or the copy has changed meanwhile. */
   async carryOut(place: string, step: Step, hasReceipt: boolean): Promise<void> {
     await this.carryOutAll([{ place, step, hasReceipt }]);
     if (step.type !== "setAcl") return;
@@ -72,7 +72,7 @@ export class TargetWriter {
     await this.#state.client.setAcl(pathAt(this.#root, place), step.acl, step.stat.aversion);
   }
 
-  /** Carries out steps in one transaction, which sets no ACL. @throws as `carryOut` does. */
+  /** Executes steps in one transaction, which sets no ACL. @throws as `carryOut` does. */
   async carryOutAll(steps: readonly PlacedStep[]): Promise<void> {
     for (const { place, step } of steps) {
       if (["create", "setData", "delete"].includes(step.type)) this.#echoes.add(place);
