@@ -46,9 +46,13 @@ describe("readMoment()", () => {
 
   test.each([
     ["before the first base", { kind: "zxid", zxid: zxidOf(1) }, "begins at 0x100000002"],
-    ["in a gap", { kind: "zxid", zxid: zxidOf(6) }, "no moment between 0x100000004 (2026"],
+    ["in a gap", { kind: "zxid", zxid: zxidOf(6) }, "no recovery point between 0x100000004 (2026"],
     ["that ends in a gap", { kind: "before", zxid: zxidOf(6) }, "and 0x100000007 (2026-12-01"],
-    ["whose time is in a gap", { kind: "time", timeMs: START_MS + 6 * MINUTE_MS }, "no moment"],
+    [
+      "whose time is in a gap",
+      { kind: "time", timeMs: START_MS + 6 * MINUTE_MS },
+      "no recovery point",
+    ],
     ["after the end", { kind: "zxid", zxid: zxidOf(10) }, "ends at 0x100000009"],
     [
       "whose time is after the end",

@@ -50,7 +50,7 @@ describe.each([1, 2])("an archive of format %i", (format) => {
     const { archive } = await ArchiveReader.open(store, "demo");
     expect(findRanges(archive).map(({ to }) => to.zxid)).toEqual([zxidOf(5)]);
     for (const target of [minute(5.5), minute(6), minute(7.5), LATEST]) {
-      await expect(read(target)).rejects.toThrow("give --zxid 0x100000005");
+      await expect(read(target)).rejects.toThrow("use --zxid 0x100000005");
     }
     expect(await read(minute(4.5))).toEqual({ nodes: "1234", warnings: "" });
     expect(await verify()).toEqual([expect.stringContaining("up to 0x100000006")]);
@@ -112,7 +112,7 @@ describe.each([1, 2])("an archive of format %i", (format) => {
     await expect(read(LATEST)).rejects.toThrow("has no usable base");
     expect(await read({ ...LATEST, isForced: true })).toEqual({
       nodes: "12345678",
-      warnings: expect.stringContaining("may be wrong"),
+      warnings: expect.stringContaining("possibly corrupt"),
     });
   });
 

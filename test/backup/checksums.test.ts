@@ -55,7 +55,7 @@ test("a wrapped key with a wrong tag is refused", async () => {
   const identity = readIdentity(file);
   const { sender } = wrapKey(Buffer.alloc(32), [identity.recipient]);
   const keys = { [recipient]: Buffer.alloc(48).toString("base64url") };
-  expect(() => unwrapKey({ sender, keys }, [identity])).toThrow("was changed");
+  expect(() => unwrapKey({ sender, keys }, [identity])).toThrow("is corrupt");
 });
 
 test("a transaction with a wrong digest is refused, in a segment and in a base backup", async () => {

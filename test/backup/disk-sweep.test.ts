@@ -113,7 +113,7 @@ async function sweepRestore(
     reset(root, found);
     const retry = await attempt(never);
     if (isUndo && isGuarded)
-      expect.soft(String(retry.error), where).toContain("nothing is left to do");
+      expect.soft(String(retry.error), where).toContain("no action is needed");
     else expect.soft(retry.error, where).toBeUndefined();
     expect.soft(unlockedContent(root, where), where).toEqual(after);
   }

@@ -27,12 +27,14 @@ const start = (msMax: number, signal = new AbortController().signal) =>
   drillApart({ archive, keys: {}, ensemble: "demo", nowMs: START_MS }, msMax, signal);
 
 test("a drill that takes too long is stopped, and so is one that nobody wants any more", async () => {
-  await expect(start(1)).rejects.toThrow("because it took longer than");
-  await expect(start(60_000, AbortSignal.abort())).rejects.toThrow("The drill was stopped");
+  await expect(start(1)).rejects.toThrow("timed out after");
+  await expect(start(60_000, AbortSignal.abort())).rejects.toThrow(
+    "The restore test was cancelled",
+  );
   const stop = new AbortController();
   const stopped = start(60_000, stop.signal);
   stop.abort();
-  await expect(stopped).rejects.toThrow("The drill was stopped");
+  await expect(stopped).rejects.toThrow("The restore test was cancelled");
 });
 
 test("a drill returns the new base, or the error that names a damaged object", async () => {
@@ -48,5 +50,5 @@ test("a drill returns the new base, or the error that names a damaged object", a
     message: expect.stringContaining(name),
   });
   await expect(failed).rejects.toThrow("restart its archiver");
-  await expect(failed).rejects.toThrow("With --force, a restore or an export goes past that");
+  await expect(failed).rejects.toThrow("With --force, a restore or export continues anyway");
 });

@@ -44,7 +44,7 @@ test.each(["/log/", "/snapshot."])("mends the loss of %s while it runs", async (
   expect(told).toEqual([]);
   store.objects.delete(find(part));
   await minutes(5, true);
-  expect(told.splice(0)).toEqual([expect.stringContaining("has lost objects")]);
+  expect(told.splice(0)).toEqual([expect.stringContaining("is missing objects")]);
   await (await start()).minutes(1, true);
   expect((await latest()).tree.digest).toBe(ensemble.tree.digest);
 });
@@ -95,7 +95,7 @@ test("proves a quiet time after two minutes", async () => {
   const at = (agoMs: number) =>
     readMoment(store, "zk", { kind: "time", timeMs: time.nowMs - agoMs });
   expect(await at(120_000)).toMatchObject({ zxid: ensemble.last.zxid });
-  await expect(at(0)).rejects.toThrow("cannot tell what happened");
+  await expect(at(0)).rejects.toThrow("has no information");
 });
 
 test("leaves a history to which the copy of a standalone server has written", async () => {
@@ -204,7 +204,7 @@ test("a history that has lost its only base is still one", async () => {
     if (name.startsWith("zk~2/base")) store.objects.delete(name);
   expect((await listHistories(store)).names).toEqual(["zk", "zk~2"]);
   expect(await verifyArchive(store, "zk~2", () => undefined)).toEqual([
-    expect.stringContaining("has lost objects"),
+    expect.stringContaining("is missing the transactions"),
   ]);
 });
 

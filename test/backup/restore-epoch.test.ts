@@ -19,15 +19,15 @@ test.each([
 
 test.each([
   [CLOCK + 3601, NOW_MS, "is behind the known epoch"],
-  [5, 0, "cannot be right"],
-  [5, Date.UTC(2200, 0, 1), "cannot be right"],
+  [5, 0, "is implausible"],
+  [5, Date.UTC(2200, 0, 1), "is implausible"],
 ])("after epoch %i, a clock at %i ms is not used, with a warning", (known, nowMs, fault) => {
   const warnings = [expect.stringContaining(fault)];
   expect(epochByClock(known, nowMs)).toEqual({ epoch: known + 1000, warnings });
 });
 
 test("a restore refuses an epoch that no election could follow", () => {
-  expect(() => epochByClock(0x7fffffff - 1000, NOW_MS)).toThrow("the highest is 2147483646");
+  expect(() => epochByClock(0x7fffffff - 1000, NOW_MS)).toThrow("the maximum is 2147483646");
 });
 
 test("a restore marks /zookeeper, and keeps its data and version", () => {

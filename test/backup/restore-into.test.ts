@@ -140,7 +140,7 @@ test("the undo of restores that have not served puts each file back as it was", 
   const { aside } = await into(source, ...flags, "--zxid", "0x100000002");
   expect(await into(aside!)).toMatchObject({ isPutBack: true, zxid: "0x10000000a", undo: null });
   expect(contentOf(server.folder)).toEqual(before);
-  await expect(into(aside!)).rejects.toThrow("nothing is left to do");
+  await expect(into(aside!)).rejects.toThrow("no action is needed");
 });
 
 test("while another member serves, a terminal is asked, and a script is warned", async () => {
@@ -230,7 +230,7 @@ test("owner, modes, membership and identity stay, and damaged former data is a w
   const [source = "", ...flags] = olderSource();
   const { aside, warnings } = await into(source, ...flags);
   expect(warnings).toEqual([
-    expect.stringContaining("no epoch"),
+    expect.stringContaining("Invalid epoch"),
     expect.stringContaining("snapshot.0"),
   ]);
   expect(await state()).toMatchObject({ childCount: 2, counter: 9 });

@@ -52,7 +52,7 @@ test("a snapshot without any log is refused, unless the user means it", async ()
   expect(forced.warnings[0]).toMatch(/^Data may be missing or wrong: .* has no transaction log/u);
   expect(forced.remarks).toEqual(forced.warnings.map((warning) => `warning: ${warning}`));
   server.add(1).roll();
-  await expect(restored(server, "--snapshot-only")).rejects.toThrow("leave out --snapshot-only");
+  await expect(restored(server, "--snapshot-only")).rejects.toThrow("omit --snapshot-only");
 });
 
 test("a restored folder is private, and opens as it is until a server has served from it", async () => {
@@ -140,14 +140,16 @@ test("damage costs only what depends on it", async () => {
     warnings: [expect.stringContaining("an older one")],
   });
   flip(logs[1]!, 60);
-  await expect(restored(server)).rejects.toThrow(/between 0x100000004 and 0x100000006.*damaged/u);
+  await expect(restored(server)).rejects.toThrow(/between 0x100000004 and 0x100000006.*corrupt/u);
   expect(await restored(server, "--zxid", "0x100000003")).toMatchObject({
     childCount: 2,
     counter: 11,
   });
   expect((await restored(server, "--force")).childCount).toBe(10);
   flip(join(server.data, "version-2", "snapshot.0"), 40);
-  await expect(restored(server)).rejects.toThrow("each snapshot up to the moment is damaged");
+  await expect(restored(server)).rejects.toThrow(
+    "every snapshot up to the recovery target is corrupt",
+  );
   expect((await restored(server, "--force")).childCount).toBe(10);
 });
 
@@ -171,7 +173,7 @@ test("newer data in a file that no server reads is refused", async () => {
   const { server, logs } = threeLogs();
   cpSync(logs[2]!, `${logs[2]}.bak`);
   rmSync(logs[2]!);
-  await expect(restored(server)).rejects.toThrow("files that no server reads");
+  await expect(restored(server)).rejects.toThrow("misplaced or misnamed files");
 });
 
 test("--replaces raises the counters and the epoch above those of other data", async () => {
@@ -181,7 +183,7 @@ test("--replaces raises the counters and the epoch above those of other data", a
   const both = await restored(server, "--replaces", other.data, "--replaces", other.log);
   expect(both).toMatchObject({ childCount: 11, counter: 30, currentEpoch: 0x70000000 + 1000 });
   const { warnings } = await restored(server, "--replaces", other.data);
-  expect(warnings).toContainEqual(expect.stringContaining("name it with another --replaces"));
+  expect(warnings).toContainEqual(expect.stringContaining("pass it with another --replaces"));
   await expect(restored(server, "--replaces", other.folder)).rejects.toThrow("has no data");
 });
 

@@ -70,7 +70,9 @@ describe("patience", () => {
     expect(await store.list("a")).toEqual([]);
     expect(s3.requests).toHaveLength(6);
     expect(said).toEqual([
-      expect.stringMatching(/^s3:\/\/backups\/zk\/ is busy or away \(.+\)\. .* up to 5 min$/u),
+      expect.stringMatching(
+        /^s3:\/\/backups\/zk\/ is busy or unreachable \(.+\)\. .* up to 5 min$/u,
+      ),
     ]);
   });
 
@@ -133,7 +135,7 @@ describe("patience", () => {
       else response.end("abcd");
       return true;
     };
-    await expect(readWhole(await open(), "a/1")).rejects.toThrow("does not send the rest");
+    await expect(readWhole(await open(), "a/1")).rejects.toThrow("does not support range requests");
   });
 });
 
@@ -236,7 +238,7 @@ describe("settings", () => {
 
   test("a wrong one is named", async () => {
     vi.stubEnv("AWS_CA_BUNDLE", fileWith("no certificate"));
-    await expect(read()).rejects.toThrow("Cannot use AWS_CA_BUNDLE: expected certificates as PEM");
+    await expect(read()).rejects.toThrow("Cannot use AWS_CA_BUNDLE: expected PEM certificates");
     vi.stubEnv("AWS_CA_BUNDLE", path.join(temporaryFolder(), "missing"));
     await expect(read()).rejects.toThrow(/^Cannot use AWS_CA_BUNDLE: .*no such file$/u);
     vi.stubEnv("AWS_ENDPOINT_URL", "store:9000");
@@ -250,7 +252,7 @@ describe("the way to the store", () => {
     const own = authority.issue({ subject: { CN: "store" }, addresses: ["127.0.0.1"] });
     const secure = await SmallS3.start(own);
     onTestFinished(() => secure.stop());
-    await expect((await open({}, secure)).list("a")).rejects.toThrow("CA in AWS_CA_BUNDLE");
+    await expect((await open({}, secure)).list("a")).rejects.toThrow("CA, set AWS_CA_BUNDLE");
     vi.stubEnv("AWS_CA_BUNDLE", fileWith(`# Our CA\n${authority.credentials.cert}`));
     const store = await open({}, secure);
     expect(await store.create("a/1", [LARGE])).toBe(true);

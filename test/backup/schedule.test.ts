@@ -30,7 +30,7 @@ describe("Schedule", () => {
 
   test.each([
     ["61 * * * *", "UTC", "--schedule is '61 * * * *': expected a cron expression"],
-    ["0 0 30 2 *", "UTC", "--schedule is '0 0 30 2 *': expected a day that the calendar has"],
+    ["0 0 30 2 *", "UTC", "--schedule is '0 0 30 2 *': this date never occurs"],
     ["@daily", "Mars/Base", "--time-zone is 'Mars/Base': expected a time zone"],
   ])("refuses %s in %s", (expression, zone, message) => {
     expect(() => new Schedule(expression, zone)).toThrow(message);

@@ -100,7 +100,7 @@ describe("SealedStore", () => {
     ],
     [
       "a cut within the header",
-      /header was changed or cut off/u,
+      /header is corrupt or truncated/u,
       (sealed) => sealed.subarray(0, 50),
     ],
     [
@@ -110,7 +110,7 @@ describe("SealedStore", () => {
     ],
     [
       "another key in the header",
-      /its key for x25519:.* was changed/u,
+      /its wrapped key for x25519:.* is corrupt/u,
       (sealed) =>
         Buffer.from(sealed.toString("latin1").replace('"sender":"', '"sender":"A'), "latin1"),
     ],
@@ -255,7 +255,7 @@ describe("keys", () => {
       "'x25519:short' in the command line is no",
     );
     writeFileSync(file, "secret\n");
-    expect(() => readRecipients(file)).toThrow(`'secret' in '${file}' is no public key`);
+    expect(() => readRecipients(file)).toThrow(`'secret' in '${file}' is not a public key`);
     expect(() => readIdentity(file)).toThrow(`Cannot read a private key from '${file}'`);
     writeFileSync(file, "\n");
     expect(() => readRecipients(file)).toThrow(`'${file}' has no public key`);

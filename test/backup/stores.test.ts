@@ -202,11 +202,11 @@ describe("S3Store", () => {
 
 test.each([
   ["s3://", "expected s3://bucket/prefix"],
-  ["s3://key:secret@bucket/x", "expected no credentials in it"],
+  ["s3://key:secret@bucket/x", "must not contain credentials"],
   ["s3://bucket/x?zone=1", "'zone' is unknown; expected region, endpoint, pathStyle"],
   ["s3://bucket/x?pathStyle=1", "pathStyle is '1'; expected true or false"],
   ["s3://bucket/x?endpoint=localhost", "endpoint is 'localhost'; expected a URL"],
-  ["gs://bucket/x", "expected the path of a folder, or s3://bucket/prefix"],
+  ["gs://bucket/x", "expected a directory or s3://bucket/prefix"],
 ])("openStore(%j) fails: %s", async (location, message) => {
   await expect(openStore(location)).rejects.toMatchObject({
     code: "usage",

@@ -106,7 +106,7 @@ test("a gap is in the status, and a restore into it names the moments on both si
   expect(status.report().gaps).toEqual([{ from, to }]);
   const timeMs = START_MS + 5 * 60_000;
   await expect(readMoment(history.store, "demo", { kind: "time", timeMs })).rejects.toThrow(
-    `The archive has no moment between 0x100000003 (${from}) and 0x100000007 (${to})`,
+    `The archive has no recovery point between 0x100000003 (${from}) and 0x100000007 (${to})`,
   );
 });
 
@@ -168,13 +168,11 @@ test("a time after hours without writes is restored as far as an archiver has se
   history.create("/b", 2);
   await history.addSegment(2, 2);
   const target = { kind: "time", timeMs: history.timeMs + 5 * HOUR_MS } as const;
-  await expect(readMoment(history.store, "demo", target)).rejects.toThrow(
-    "give --zxid 0x100000002",
-  );
+  await expect(readMoment(history.store, "demo", target)).rejects.toThrow("use --zxid 0x100000002");
   const { zxid, timeMs } = history;
   await writeNote(history.store, "demo", { zxid, timeMs, untilMs: target.timeMs }, UNKNOWN_ORIGIN);
   expect(await readMoment(history.store, "demo", target)).toMatchObject({ zxid });
   await expect(
     readMoment(history.store, "demo", { ...target, timeMs: target.timeMs + 1 }),
-  ).rejects.toThrow("cannot tell what happened after 2026-12-01T05:02:00.000Z");
+  ).rejects.toThrow("has no information after 2026-12-01T05:02:00.000Z");
 });

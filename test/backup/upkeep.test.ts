@@ -251,7 +251,7 @@ describe("Upkeep with a failing store", () => {
     history.store.remove = fail;
     await drill(history.store, "demo", { nowMs });
     const { warnings } = await drill(history.store, "demo", { nowMs: nowMs + 1 });
-    expect(warnings).toEqual(["Earlier drill records remain: 503"]);
+    expect(warnings).toEqual(["Cannot delete old test records: 503"]);
   });
 });
 
@@ -281,7 +281,7 @@ test("the server reports probes, metrics and the status", async () => {
     lastError: null,
     failedAttempts: 0,
     failingSince: null,
-    problems: ["The archiver does not follow the ensemble yet"],
+    problems: ["The archiver is not connected to the ensemble yet"],
     drillAgeSeconds: 0,
     nodeCount: null,
     sizeBytes: null,
@@ -336,6 +336,6 @@ test.each([
   nowMs += afterMs;
   receive({ kind: "archived", zxid: history.zxid, timeMs: history.timeMs, atMs: nowMs });
   expect([...(await look()), ...(await look())]).toEqual(["base"]);
-  expect(problems).toEqual(["Objects of the archive are gone: it needs a base"]);
+  expect(problems).toEqual(["Archive objects are missing: a new base backup is required"]);
   expect(status.findProblems()).toEqual([]);
 });

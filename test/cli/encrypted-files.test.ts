@@ -75,7 +75,7 @@ test("decrypt leaves out a torn tail", async () => {
 test.each([LOG, "snapshot.0"])("decrypt leaves nothing of a damaged %s", async (name) => {
   const { fileOf, withKeys, out } = layOut();
   flip(fileOf(name), 200);
-  await expect(run("decrypt", fileOf(name), join(out, name), withKeys)).rejects.toThrow("damaged");
+  await expect(run("decrypt", fileOf(name), join(out, name), withKeys)).rejects.toThrow("corrupt");
   expect(readdirSync(out)).toEqual([]);
 });
 

@@ -103,7 +103,7 @@ describe("inspect log", () => {
   test.each(["log", "snapshot"])("names the tool that compressed a %s", async (kind) => {
     const packed = damaged("log.100000001", () => Buffer.from(`BZh91AY&SY${"?".repeat(90)}`));
     const { error } = await tryInspect(kind, packed);
-    const message = expect.stringContaining("what bzip2 has compressed") as string;
+    const message = expect.stringContaining("a bzip2 file") as string;
     expect(error).toMatchObject({ message });
   });
 

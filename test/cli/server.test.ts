@@ -95,7 +95,7 @@ test.each([
   ["ssl.keyStore.location=/none.pem\nssl.clientAuth=none\nsecureClientPort=1", "/none.pem"],
   ["datadir.autocreate=false", `Cannot use '${data}/version-2': it is missing`],
   [`dataLogDir=${process.execPath}/logs`, `Cannot write to '${process.execPath}': ENOTDIR`],
-  [`dataDir=${above}`, `there is no data in '${above}', but in '${above}/data'`],
+  [`dataDir=${above}`, `'${above}' has no data, but '${above}/data' does`],
   ["clientPortAddress=192.0.2.1", "Cannot listen for client connections at 192.0.2.1:2181: no "],
   ["admin.serverAddress=192.0.2.1", "Cannot listen for admin connections at 192.0.2.1:8080: no "],
 ])("server --check reports problems that would prevent a start: %s", async (settings, problem) => {

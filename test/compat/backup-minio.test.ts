@@ -153,7 +153,7 @@ await describeWithPeers("Archives in MinIO", [installMinio], () => {
     const folders = await store.listFolders();
     await server.kill();
     const listing = store.listFolders();
-    expect(await waits.promise).toContain("is busy or away");
+    expect(await waits.promise).toContain("is busy or unreachable");
     const client = await connect(ensemble.connectString());
     await client.close();
     await expect.poll(async () => (await fetch(readyz)).status, { timeout: 60_000 }).toBe(503);

@@ -84,7 +84,7 @@ await describeWithPeers("Backups of Apache ZooKeeper", installers, () => {
       return base.output;
     };
     expect(await create()).toMatch(
-      /restored since\nwarning: So 'old~2' begins\nBase backup of old~2: /u,
+      /since been restored\nwarning: Starting history 'old~2'\nBase backup of old~2: /u,
     );
     await Promise.all(Array.from({ length: 600 }, () => next.setData("/app", "x".repeat(100))));
     expect(await create()).toMatch(/^Base backup of old~2: /u);

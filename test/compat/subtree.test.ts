@@ -124,7 +124,7 @@ await describeWithPeers("Parts of a tree", [installApacheZooKeeper], () => {
         "/x",
       );
       expect(await command.exit).toBe(1);
-      expect(command.output).toContain("Cannot import '/x': the servers refuse nodes with a time");
+      expect(command.output).toContain("Cannot import '/x': TTL znodes are disabled");
       expect(command.output).toContain("extendedTypesEnabled=true");
     } finally {
       await group.dispose();

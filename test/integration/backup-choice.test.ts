@@ -113,11 +113,11 @@ test("a moment that cannot be restored is refused with what to write instead", a
     BEFORE,
   ]);
   const [late] = await refusalOf(folder, { archive: "after", time: "2026-12-01T02:00:00Z" });
-  expect(late).toContain("For that moment, give spec.zxid: '0x100000005'");
+  expect(late).toContain("To restore that, use spec.zxid: '0x100000005'");
   const [, , third] = await newest.store.list("after/log");
   await newest.store.remove(third!.name);
   const [lost] = await refusalOf(folder, { archive: "after" });
-  expect(lost).toMatch(/went on to 0x100000005 .* give spec.zxid: '0x100000003'/u);
+  expect(lost).toMatch(/reached at least 0x100000005\. .* use spec.zxid: '0x100000003'/u);
 });
 
 test("a time that an archiver is about to reach is waited for", async () => {

@@ -214,7 +214,7 @@ test.each(["end", "resetAndDestroy"] as const)(
       expect(error).toMatchObject({
         code: "refused",
         exitCode: 1,
-        message: expect.stringMatching(/^The server has not sent all data: .+\n.*try again$/u),
+        message: expect.stringMatching(/^The snapshot transfer was interrupted: .+\n.*and retry$/u),
       });
     }
   },

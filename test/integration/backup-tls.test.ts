@@ -32,8 +32,8 @@ test("without feeds, an archiver needs TLS and the name of a guest", async () =>
   await expect(create()).rejects.toThrow("the archiver needs --quorum-tls");
   await expect(create("--quorum-tls", file)).rejects.toThrow("a file with ssl.quorum.* lines");
   writeFileSync(file, secret.lines());
-  await expect(create("--quorum-tls", file)).rejects.toThrow("No server lets an archiver follow");
-  await expect(create("--quorum-tls", file, "--wait", "1s")).rejects.toThrow("No server lets");
+  await expect(create("--quorum-tls", file)).rejects.toThrow("No server accepted the archiver");
+  await expect(create("--quorum-tls", file, "--wait", "1s")).rejects.toThrow("No server accepted");
   await expect(create("--wait", "soon")).rejects.toThrow("--wait is 'soon': expected a duration");
   // With --wait, a refusal that passes costs no backup.
   const waiting = create("--quorum-tls", file, "--wait", "2m");

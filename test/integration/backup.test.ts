@@ -245,7 +245,7 @@ describe("a deletion is undone in place", () => {
     const before = history();
     const { exitCode, stderr } = await run("restore", path.join(folder, "undo"), dataFolder);
     expect(exitCode).toBe(1);
-    expect(stderr).toContain("has data: move it away first");
+    expect(stderr).toContain("has data: move it aside first");
     expect(history()).toEqual(before);
     expect(existsSync(path.join(folder, "nothing"))).toBe(false);
   });
@@ -273,7 +273,7 @@ test("after a loss of archived transactions, the archive keeps both histories", 
   await restart();
   await write(5);
   const archiver = follow("archive", archive);
-  await archiver.match(/^This is not the history 'zookeeper'\. The ensemble lacks the archived/mu);
+  await archiver.match(/^Cannot continue history 'zookeeper'\. The ensemble lacks the archived/mu);
   await archiver.match(/^Archiving zookeeper~2 from 0x/mu);
   await stop(archiver);
   const { stdout } = await run("backup", "verify", archive);

@@ -145,7 +145,7 @@ describe("A damaged history", () => {
     await ensemble.startServer(1);
     expect(await ensemble.process(1).exited).toBe("exit code 1");
     const output = readFileSync(ensemble.process(1).logPath, "utf8");
-    expect(output).toContain(`damaged record at offset`);
+    expect(output).toContain(`corrupt record at offset`);
     expect(output).toContain(`ensemble inspect log --recover ${file}`);
     expect(readdirSync(versionFolder(ensemble, 1)).sort()).toEqual(names);
   });

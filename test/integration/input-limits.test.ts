@@ -170,6 +170,6 @@ describe("A command", () => {
     const frame = Buffer.from(`28b52ffd0038${"02001000".repeat(8191)}03001000`, "hex");
     const file = fileWith("segment", frame);
     const { stderr } = await runCapped(["--input-type=module", "-e", script, file]);
-    expect(stderr).toContain("its content is longer than the limit of 160 MiB");
+    expect(stderr).toContain("its uncompressed size exceeds the limit of 160 MiB");
   });
 });

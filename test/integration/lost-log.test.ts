@@ -126,7 +126,8 @@ test("running members replace deleted and emptied files, and survive a kill", as
   const logs = join(logsOf(3), "version-2");
   for (const name of readdirSync(logs)) truncateSync(join(logs, name));
   await writer.create("/after", "");
-  const isReplaced = (): boolean => /take its place[^]*Snapshot written/u.test(group.logText(3));
+  const isReplaced = (): boolean =>
+    /snapshot is required[^]*Snapshot written/u.test(group.logText(3));
   const isBack = (id: number): boolean =>
     has(homeOf(id), "snapshot.") &&
     has(homeOf(id), "currentEpoch") &&

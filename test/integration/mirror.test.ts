@@ -175,11 +175,13 @@ describe("refusals", () => {
       mirrorOnce(site, west, { source: site.end(root), target: west.end(root), acceptsSource });
     await from(east);
     const other = await Site.start();
-    await expect(from(other, true)).rejects.toThrow(/does not exist|has no persistent node/u);
+    await expect(from(other, true)).rejects.toThrow(
+      /does not exist|has no readable persistent znode/u,
+    );
     await other.create({ "/app/z": "9" });
-    await expect(from(other)).rejects.toThrow("another ensemble than before");
+    await expect(from(other)).rejects.toThrow("a different ensemble");
     await east.client.setAcl(root, creatorOnly);
-    await expect(from(east)).rejects.toThrow("no permission");
+    await expect(from(east)).rejects.toThrow("permission denied");
     expect(await west.nodes()).toEqual(nodes);
     await from(other, true);
     expect(await west.nodes()).toEqual({ "/app/z": "9" });
@@ -190,7 +192,7 @@ describe("refusals", () => {
     const twin = await Site.start({ "/app/z": "9" });
     const { czxid } = (await east.client.getData("/app")).stat;
     expect(await twin.client.exists("/app")).toMatchObject({ czxid });
-    await expect(mirrorOnce(twin, west)).rejects.toThrow("another ensemble than before");
+    await expect(mirrorOnce(twin, west)).rejects.toThrow("a different ensemble");
   });
 
   test("a source that is replaced ends a running mirror, even with --accept-source", async () => {

@@ -8,7 +8,7 @@ import path from "node:path";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import type { EnsembleClient } from "../../src/client/index.ts";
 import { compareSubtree, exportLive, importSubtree } from "../../src/subtree/index.ts";
-import type { Subtree, SubtreeImport } from "../../src/subtree/index.ts";
+import type { Subtree, SubtreeImport, SubtreeNode } from "../../src/subtree/index.ts";
 import { openAcl, formatHex } from "../../src/wire/index.ts";
 import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 import { eventually } from "../support/eventually.ts";
@@ -170,7 +170,7 @@ test("only what has changed is changed back, also below another node", async () 
     code: 2,
     output:
       "ensemble: Cannot import '/no/such': '/no' does not exist: create it first, or choose " +
-      "another place with --to\n",
+      "another path with --to\n",
   });
   const own = await run("import", "conf", ...connection(), "--to", "/zookeeper/quota/x");
   expect(own).toMatchObject({ code: 2 });
@@ -328,18 +328,18 @@ test("what the servers refuse is explained", async () => {
   const copied = await run("import", "locked", ...connection(), "--to", "/unlocked");
   expect(copied.code).toBe(1);
   expect(copied.output).toMatch(
-    /Cannot import '\/unlocked\/below': .* Give an identity with --auth-file/u,
+    /Cannot import '\/unlocked\/below': .* Authenticate with --auth-file/u,
   );
 
   await client.create("/small");
   const subtree = await exportNow("/small");
   const [first] = subtree.nodes;
-  const large = { ...first!, place: "/large", data: Buffer.alloc(2e6), counter: 0 };
+  const large: SubtreeNode = { ...first!, place: "/large", data: Buffer.alloc(2e6), counter: 0 };
   const roomy = await connect(ensemble.connectString(), { requestBytesMax: 1e7 });
   const call = importTo("/small", { ...subtree, nodes: [...subtree.nodes, large] });
   const plan = await compareSubtree(call);
   await expect(importSubtree({ ...call, client: roomy }, plan)).rejects.toThrow(
-    /Cannot import '\/small\/large': the connection ended at its 2000000 bytes: .*jute.maxbuffer/u,
+    /Cannot import '\/small\/large': the connection closed while writing its 2000000 bytes: .*jute.maxbuffer/u,
   );
   await roomy.close();
 });

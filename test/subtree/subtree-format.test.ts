@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { SubtreeError, SubtreeParser, formatSubtree } from "../../src/subtree/index.ts";
-import type { Subtree } from "../../src/subtree/index.ts";
+import type { Subtree, SubtreeNode } from "../../src/subtree/index.ts";
 import { openAcl } from "../../src/wire/index.ts";
 import { fc } from "../support/seeded-fast-check.ts";
 
@@ -42,7 +42,10 @@ test("a subtree comes back as it was, whatever its data", () => {
     });
   fc.assert(
     fc.property(fc.array(nodes, { minLength: 1 }), (list) => {
-      const places = list.map((node, index) => ({ ...node, place: "/a".repeat(index) }));
+      const places = list.map((node, index): SubtreeNode => ({
+        ...node,
+        place: "/a".repeat(index),
+      }));
       const subtree = { ...header, nodes: places };
       expect(parse(formatSubtree(subtree))).toEqual(subtree);
     }),
@@ -50,7 +53,7 @@ test("a subtree comes back as it was, whatever its data", () => {
 });
 
 test("data is text where that loses nothing, and base64 otherwise", () => {
-  const nodes = [
+  const nodes: SubtreeNode[] = [
     { ...plain, place: "", data: Buffer.from("größe\n") },
     { ...plain, place: "/b", data: Buffer.from([0xff, 0]) },
   ];
@@ -92,7 +95,7 @@ const good = [
 const added = '{"path":"/app/new","data":"1"}';
 
 test("an added line needs only a path and data, with or without a corrected count", () => {
-  const node = { ...plain, place: "/new", data: Buffer.from("1"), acl: [] };
+  const node: SubtreeNode = { ...plain, place: "/new", data: Buffer.from("1"), acl: [] };
   expect(parse([...good, added]).nodes.at(-1)).toEqual(node);
   const [first = "", root = "", last = ""] = good;
   expect(parse([first.replace('"nodes":2', '"nodes":3'), root, added, last]).nodes[1]).toEqual(

@@ -1,6 +1,6 @@
 /**
- * An archive while it is read. Damage shows only then, and archivers merge and remove objects
- * meanwhile. A reader notes each object that fails, so that the next plan does without it.
+ * An open archive. Corruption shows only on read, and archivers merge and prune concurrently. The
+ * reader records each object that fails, so that the next plan excludes it.
  */
 import { BackupError } from "../backup-error.ts";
 import type { WantedMoment } from "../names/wanted-moment.ts";
@@ -35,7 +35,7 @@ export class ArchiveReader {
     this.#oldContents = oldContents;
   }
 
-  /** @param from leaves out what is older than the base of this moment. */
+  /** @param from skips everything older than the base backup for this target. */
   static async open(
     store: ArchiveStore,
     ensemble: string,
@@ -61,13 +61,13 @@ export class ArchiveReader {
     this.#archive = withDamage(archive, this.#found);
   }
 
-  /** Lets the objects be tried again that have failed so far. */
+  /** Makes the objects that failed so far eligible again. */
   async forgetDamage(): Promise<void> {
     this.#found.length = 0;
     await this.reopen();
   }
 
-  /** Does without an object from now on. @throws if the whole store fails. */
+  /** Excludes an object from later plans. @throws if the whole store fails. */
   async reject(damage: Damage): Promise<void> {
     const { name, error } = damage;
     const isContent = error instanceof BackupError && ["damaged", "usage"].includes(error.code);
@@ -88,7 +88,7 @@ export class ArchiveReader {
     requireAvailable([...this.#archive.damage.values()].filter(counts), fromZxid);
   }
 
-  /** Repeats `work` until no object fails it. Each try has one usable object less. */
+  /** Retries `work` until no object fails. Each attempt excludes one more object. */
   async persist<Result>(work: (archive: Archive) => Promise<Result>): Promise<Result> {
     for (;;) {
       try {

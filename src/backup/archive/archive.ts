@@ -1,4 +1,4 @@
-/** What a store has of one history: bases, segments, notes, and the damage that shows so far. */
+/** One history in a store: base backups, segments, progress records and known corruption. */
 import type { SeenNote, Segment } from "../names/object-names-format.ts";
 import type { Manifest } from "./manifest-format.ts";
 
@@ -11,9 +11,9 @@ export interface Damage {
 }
 
 export interface Archive {
-  /** The name of the history's folder. */
+  /** The name of the history's directory. */
   readonly ensemble: string;
-  /** In the order of history. Both have damaged ones too, and segments may overlap. */
+  /** In zxid order. Both lists include corrupt objects, and segments may overlap. */
   readonly bases: readonly Manifest[];
   readonly segments: readonly Segment[];
   readonly notes: readonly SeenNote[];
@@ -21,9 +21,9 @@ export interface Archive {
   readonly damage: ReadonlyMap<string, Damage>;
   /** The log may lack transactions up to this zxid, because they were removed. */
   readonly logFrom: bigint;
-  /** When the last good drill began; null if there was none. */
+  /** When the last successful restore test began; null if there was none. */
   readonly verifiedMs: number | null;
-  /** Whether what is older than the first of `bases` was left out. */
+  /** Whether the listing omits everything older than the first of `bases`. */
   readonly isPart: boolean;
 }
 
@@ -34,7 +34,7 @@ export function withDamage(archive: Archive, found: Iterable<Damage>): Archive {
   return { ...archive, damage };
 }
 
-/** Returns the latest time of any transaction up to `zxid`, as far as the archive tells. */
+/** Returns the latest time of any transaction up to `zxid`, as far as known. */
 export function latestTimeUpTo({ bases, segments }: Archive, zxid: bigint): number {
   const earlier = bases.filter(({ exactFrom }) => exactFrom <= zxid);
   const times = earlier.map(({ lineage, timeMs }) => lineage?.latestMs ?? timeMs);

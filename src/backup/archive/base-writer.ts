@@ -1,6 +1,6 @@
 /**
- * Writes a base: a leader's snapshot while it arrives, then the transactions that repair it, then
- * the manifest. An interrupted base has no manifest, and nobody uses it.
+ * Writes a base backup: the leader's fuzzy snapshot as it streams in, the transactions that make it
+ * consistent, then the manifest. An interrupted backup has no manifest and is ignored.
  */
 import { createHash } from "node:crypto";
 import { PassThrough, pipeline } from "node:stream";
@@ -68,7 +68,7 @@ export class BaseWriter implements SnapshotReceiver {
     return this.#snapshot;
   }
 
-  /** Whether a transaction was added, which tells the base's time. */
+  /** Whether a transaction was added, which gives the base backup its timestamp. */
   get hasLog(): boolean {
     return this.#payloads.length > 0;
   }
@@ -126,7 +126,7 @@ export class BaseWriter implements SnapshotReceiver {
     return manifest;
   }
 
-  /** Gives the base up. */
+  /** Aborts the base backup. */
   abandon(reason: Error): void {
     this.#body.destroy(reason);
   }

@@ -1,6 +1,6 @@
 /**
- * Finds out whether two ensembles have written to one history. Archivers prevent that, except for
- * a copy of the disks that nothing tells from the original. Archivers of format 1 (0.1.0) did not.
+ * Detects that two ensembles have written to one history. Archivers prevent this, unless a disk
+ * clone is indistinguishable from the original. Format 1 (0.1.0) archivers did not.
  */
 import { zxidCounter } from "../../wire/index.ts";
 import { spellMoment, compareZxids, type Moment } from "../names/moment.ts";
@@ -8,7 +8,7 @@ import type { Segment } from "../names/object-names-format.ts";
 import type { Archive } from "./archive.ts";
 import { findKnownMoments, momentOfBase } from "./restorable-moments.ts";
 
-/** Two moments that cannot be of one history. */
+/** Two recovery points that cannot belong to the same history. */
 export interface Fork {
   readonly left: Moment;
   readonly right: Moment;
@@ -19,13 +19,13 @@ export function findFork(archive: Archive): Fork | null {
 }
 
 export function describeFork({ ensemble }: Archive, { left, right }: Fork): string {
-  const moments = `${spellMoment(left)} and ${spellMoment(right)} are not of one history`;
+  const moments = `${spellMoment(left)} and ${spellMoment(right)} have diverged`;
   return `Two ensembles have written to '${ensemble}': ${moments}`;
 }
 
-/** Whether a transaction cannot be of the history that a segment of format 2 is a piece of. */
+/** Whether a transaction conflicts with the zxids and times in a format 2 segment's name. */
 function contradicts({ previous, first, last }: Segment, { zxid, timeMs }: Moment): boolean {
-  // The start of an epoch is a moment, but no transaction.
+  // The start of an epoch is a recovery point, but no transaction.
   if (zxid <= previous || zxid > last.zxid || zxidCounter(zxid) === 0) return false;
   if (zxid < first.zxid) return true;
   if (zxid === first.zxid) return timeMs !== first.timeMs;
@@ -38,7 +38,7 @@ function findContradiction({ bases, segments, notes }: Archive): Fork | null {
   const others = [...bases.filter((base) => base.isLeaderTime).map(momentOfBase), ...notes];
   // Newest first. Notes accumulate where the archiver may not delete.
   others.sort((left, right) => compareZxids(right.zxid, left.zxid));
-  // Segments are in the order of what they continue, so each is compared with few.
+  // Segments are sorted by `previous`, so each is compared with only a few others.
   let open: Segment[] = [];
   for (const segment of named) {
     open = open.filter(({ last }) => last.zxid > segment.previous);
@@ -60,7 +60,7 @@ function findContradiction({ bases, segments, notes }: Archive): Fork | null {
   return null;
 }
 
-/** Finds a base that no log leads to, and that is older by its time than what comes before it. */
+/** Finds a base backup that no segment leads to, and that is dated before its predecessor. */
 function findBaseFromThePast(archive: Archive): Fork | null {
   const known = findKnownMoments(archive);
   for (const base of archive.bases) {

@@ -4,7 +4,7 @@ import type { ArchiveStore } from "../stores/store.ts";
 import type { Archive } from "./archive.ts";
 import { UNKNOWN_ORIGIN, readOriginNote, type Origin } from "./origin.ts";
 
-/** Returns the servers that last wrote to a history, as far as it tells. */
+/** Returns the servers that last wrote to a history, as far as known. */
 export async function findOrigin(store: ArchiveStore, archive: Archive): Promise<Origin> {
   const [note, base] = [archive.notes.at(-1), archive.bases.findLast((each) => each.lineage)];
   const isNewer = note !== undefined && note.zxid >= (base?.exactFrom ?? 0n);

@@ -1,6 +1,6 @@
 /**
- * The histories in a store. The first one under a name has that name as its folder. Each later one,
- * of an ensemble that was rebuilt, copied or restored, has `~2`, `~3` and so on after it.
+ * The histories in a store. The first one under a name has that name as its directory. Each later
+ * one, of an ensemble that was rebuilt, copied or restored, has `~2`, `~3` and so on after it.
  */
 import { toError } from "../../base/index.ts";
 import {
@@ -18,11 +18,11 @@ import type { Origin } from "./origin.ts";
 export interface Histories {
   /** In the order in which they began under each name. */
   readonly names: readonly string[];
-  /** A sentence for each folder that may be a history, and cannot be listed. */
+  /** A sentence for each directory that may be a history, and cannot be listed. */
   readonly warnings: readonly string[];
 }
 
-/** Passes over all that no archiver has written. @throws if no folder can be listed. */
+/** Skips directories that no archiver wrote. @throws if none can be listed. */
 export async function listHistories(store: ArchiveStore): Promise<Histories> {
   const names: string[] = [];
   const unlisted = new Map<string, Error>();
@@ -36,35 +36,35 @@ export async function listHistories(store: ArchiveStore): Promise<Histories> {
   }
   const [first] = unlisted.values();
   if (names.length === 0 && first !== undefined) throw first;
-  // Under the name of a history, a folder is one, also if it cannot be listed.
+  // A directory named like a known history counts as one, even if it cannot be listed.
   const families = new Set(names.map(familyOf));
   const isOne = (folder: string): boolean =>
     names.includes(folder) || (unlisted.has(folder) && families.has(familyOf(folder)));
   const unknown = [...unlisted].filter(([folder]) => !isOne(folder));
-  const warnings = unknown.map(([, { message }]) => `${message}. It may hold a history`);
+  const warnings = unknown.map(([, { message }]) => `${message}. It may contain a history`);
   return { names: folders.filter(isOne), warnings };
 }
 
-/** Returns the name that a history was begun under. */
+/** Returns a history's name without its `~N` suffix. */
 export function familyOf(folder: string): string {
   return folder.replace(/~\d+$/u, "");
 }
 
-/** Returns the folder that a user's name means. `~1` says that the first history is meant. */
+/** Returns the directory that a user's name means. `~1` says that the first history is meant. */
 export function folderOf(name: string): string {
   return name.replace(/~1$/u, "");
 }
 
-/** Returns those of the folders that were begun under a name, in their order. */
+/** Returns the directories `name`, `name~2` and so on, oldest first. */
 export function membersOfFamily(folders: readonly string[], name: string): string[] {
   return sortHistories(folders.filter((folder) => familyOf(folder) === name));
 }
 
 /**
- * Returns a folder for a new history. Two archivers of one ensemble get the same, and those of two
- * ensembles never do.
+ * Returns a directory for a new history. Two archivers of one ensemble get the same, and those of
+ * two ensembles never do.
  *
- * @param taken the folders that hold the moments of other histories.
+ * @param taken the directories that hold the recovery points of other histories.
  */
 export async function claimHistory(
   store: ArchiveStore,
@@ -82,7 +82,7 @@ export async function claimHistory(
   }
 }
 
-/** Whether a folder has a moment, or has had one. */
+/** Whether a directory has a recovery point, or has had one. */
 async function hasMoments(store: ArchiveStore, folder: string): Promise<boolean> {
   if ((await listNames(store, `${folder}/base`)).some(isManifestName)) return true;
   const notes = await listNames(store, `${folder}/seen`);

@@ -1,4 +1,4 @@
-/** Finds the history that a user means who has named none, among those begun under one name. */
+/** Selects among `name`, `name~2` and so on when the user did not specify a history. */
 import type { WantedMoment } from "../names/wanted-moment.ts";
 import type { ArchiveStore } from "../stores/store.ts";
 import type { Archive } from "./archive.ts";
@@ -9,8 +9,8 @@ import { findKnownEnd, findKnownMoments } from "./restorable-moments.ts";
 import { shareStamps } from "./stamps.ts";
 
 /**
- * Returns the only history that has the moment. Without one, it chooses only if each history began
- * with a restore of its own ensemble: after a rebuild, the newest may be an empty tree.
+ * Returns the only history that covers the target. Without one, it chooses only if each history
+ * began with a restore of its own ensemble: after a rebuild, the newest may be an empty tree.
  *
  * @param names in the order in which they began.
  * @returns null if the user must choose.
@@ -27,11 +27,11 @@ export async function inferHistory(
   const holders = names.filter((_, index) => places[index] === "within");
   if (holders.length > 0) return holders.length === 1 ? holders[0]! : null;
   if (!all.every((archive, index) => isRestoredFrom(archive, all.slice(0, index)))) return null;
-  // If a moment was named, this history refuses it, and names the nearest one.
+  // If a target was given, this history rejects it and reports the nearest recovery point.
   return names[Math.max(0, places.lastIndexOf("after"))]!;
 }
 
-/** A gap or damage within a history changes nothing: another history is no substitute. */
+/** A gap or corruption within a history changes nothing: another history is no substitute. */
 function placeOf(target: WantedMoment, archive: Archive): "before" | "within" | "after" {
   if (target.kind === "latest") return "after";
   const moments = findKnownMoments(archive);
@@ -62,7 +62,7 @@ function originAt({ bases }: Archive, index: number): Origin {
   return bases.at(index)?.lineage?.origin ?? UNKNOWN_ORIGIN;
 }
 
-/** A history lasts as long as an archiver has seen that nothing followed it. */
+/** A history extends to the last time that an archiver saw it idle. */
 function lastTimeOf(archive: Archive): number {
   const times = findKnownMoments(archive).map(({ timeMs }) => timeMs);
   const quiet = archive.notes.map(({ untilMs }) => untilMs);

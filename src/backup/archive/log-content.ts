@@ -25,17 +25,17 @@ import { OBJECT_BYTES_MAX, damagedObject, readWhole, type ArchiveStore } from ".
 
 const compress = promisify(zstdCompress);
 
-/** The log of a base has all transactions of the time that its snapshot took. */
+/** A base backup's log holds all transactions committed during the snapshot transfer. */
 const BASE_LOG_BYTES_MAX = 2 * 1024 * 1024 * 1024;
 
-/** Encodes transactions, in their order. @throws RangeError if no reader would take so many. */
+/** Encodes transactions, in order. @throws RangeError if they exceed the size limit of readers. */
 export function encodeLog(payloads: readonly Buffer[]): Promise<Buffer> {
   const bytes = payloads.reduce(
     (sum, payload) => sum + payload.length + RECORD_OVERHEAD_BYTES,
     LOG_HEADER_BYTES,
   );
   if (bytes > BASE_LOG_BYTES_MAX) {
-    throw new RangeError(`More than ${formatLimit(BASE_LOG_BYTES_MAX)} was written during a base`);
+    throw new RangeError(`Writes during the base backup exceed ${formatLimit(BASE_LOG_BYTES_MAX)}`);
   }
   const log = Buffer.allocUnsafe(bytes);
   let offset = encodeLogHeader().copy(log);
@@ -65,7 +65,7 @@ function decodeLog(store: ArchiveStore, name: string, content: Buffer): Buffer[]
     log = zstdDecompressSync(content, { maxOutputLength: bytesMax });
     checkLogHeader(log);
   } catch (error) {
-    const tooLong = `its content is longer than the limit of ${formatLimit(bytesMax)}`;
+    const tooLong = `its uncompressed size exceeds the limit of ${formatLimit(bytesMax)}`;
     throw damagedObject(store, name, errnoOf(error) === "ERR_BUFFER_TOO_LARGE" ? tooLong : error);
   }
   const payloads: Buffer[] = [];
@@ -81,7 +81,7 @@ function decodeLog(store: ArchiveStore, name: string, content: Buffer): Buffer[]
   throw damagedObject(store, name, new WireError("bad-value", "it has no transaction"));
 }
 
-/** Returns the transactions of a segment, if they are those that its name tells. */
+/** Returns a segment's transactions, after checking them against its name. */
 export function decodeSegment(store: ArchiveStore, segment: Segment, content: Buffer): Buffer[] {
   const { name, first, last, old } = segment;
   const payloads = decodeLog(store, name, content);
@@ -122,5 +122,5 @@ export function isLocked(error: unknown): boolean {
 }
 
 export function misplaced(store: ArchiveStore, name: string): BackupError {
-  return damagedObject(store, name, "it has other transactions than its name tells");
+  return damagedObject(store, name, "its transactions do not match its name");
 }

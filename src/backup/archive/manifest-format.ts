@@ -1,19 +1,19 @@
-/** The manifest of a base: what it holds, the checksums of its parts, and whose history it is. */
+/** The base backup manifest: its contents, their checksums, and the history it belongs to. */
 import { createHash } from "node:crypto";
 import { formatHex } from "../../wire/index.ts";
 import { parseBaseName } from "../names/object-names-format.ts";
 import { readOrigin, type Origin } from "./origin.ts";
 import type { Stamps } from "./stamps.ts";
 
-/** A part of a base: an object beside the manifest. */
+/** A part of a base backup: an object beside the manifest. */
 export interface BasePart {
   readonly name: string;
   readonly bytes: number;
-  /** Null for an encrypted object, which shows each change by itself. */
+  /** Null for an encrypted object, whose authentication tags detect any change. */
   readonly sha256: string | null;
 }
 
-/** What ties a base to its history. */
+/** What ties a base backup to its history. */
 export interface Lineage {
   readonly origin: Origin;
   /** The newest transaction that the history had before this base; 0 for its first base. */
@@ -26,8 +26,8 @@ export interface Manifest {
   /** Zxid that the snapshot is named after. */
   readonly zxid: bigint;
   /**
-   * The first zxid at which the base is exact. The snapshot was written while the ensemble changed;
-   * the transactions up to here repair it.
+   * The first zxid at which the base backup is consistent. The snapshot is fuzzy, and needs the
+   * transactions up to this one.
    */
   readonly exactFrom: bigint;
   readonly timeMs: number;
@@ -43,14 +43,14 @@ export interface Manifest {
 }
 
 const FORMAT = 2;
-const OTHER_BASE = "it is that of another base";
+const OTHER_BASE = "it belongs to another base backup";
 
-/** Returns when a base was begun, by the clock of its writer. */
+/** Returns when a base backup was begun, by the clock of its writer. */
 export function beginOf({ snapshot, timeMs }: Manifest): number {
   return parseBaseName(snapshot.name)?.beginMs ?? timeMs;
 }
 
-/** Returns the names of all objects of a base, the manifest first. */
+/** Returns the names of all objects of a base backup, the manifest first. */
 export function objectsOf(base: Manifest): string[] {
   return [`${folderOf(base.snapshot.name)}manifest.json`, ...partsOf(base).map(({ name }) => name)];
 }
@@ -140,7 +140,7 @@ function readTime(value: unknown): number {
   return timeMs;
 }
 
-/** A part lies beside its manifest, also after somebody has renamed the folder of the history. */
+/** Resolves a part relative to its manifest, because the history may have been renamed. */
 function readPart(value: unknown, manifest: string): BasePart {
   const { name, bytes, sha256 } = (value ?? {}) as Partial<BasePart>;
   const isSum = sha256 === null || typeof sha256 === "string";
@@ -149,5 +149,5 @@ function readPart(value: unknown, manifest: string): BasePart {
     if (folderOf(beside) !== folderOf(manifest)) throw new TypeError(OTHER_BASE);
     return { name: beside, bytes, sha256 };
   }
-  throw new TypeError(`expected a part of the base, found ${JSON.stringify(value)}`);
+  throw new TypeError(`expected a base backup object, found ${JSON.stringify(value)}`);
 }

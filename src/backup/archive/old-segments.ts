@@ -1,5 +1,5 @@
 /**
- * Describes the segments of format 1 (0.1.0), whose names tell only their first transaction. The
+ * Describes the segments of format 1 (0.1.0), whose names give only their first transaction. The
  * rest of the code sees them as it sees those of format 2.
  */
 import { toError } from "../../base/index.ts";
@@ -29,8 +29,8 @@ export type OldContents = Map<string, Content>;
 export interface OldSegmentOptions {
   /**
    * With it, each segment is read, once. Without it, a segment is taken to reach up to the next
-   * one, unless a base or a new epoch lies between them. That is enough for a status, but not to
-   * choose a moment.
+   * one, unless a base backup or a new epoch lies between them. That is enough for a status, but
+   * not to choose a recovery point.
    */
   readonly oldContents?: OldContents;
 }

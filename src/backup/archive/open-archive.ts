@@ -22,11 +22,11 @@ import { findKnownEnd, findRanges, usableBases } from "./restorable-moments.ts";
 import { isUnavailable, requireAvailable } from "./store-failures.ts";
 
 export interface OpenOptions extends OldSegmentOptions {
-  /** Leaves out what is older than the base of this moment. */
+  /** Skips everything older than the base backup for this target. */
   readonly from?: WantedMoment;
 }
 
-/** A segment that begins up to so many transactions before a base is found by a short listing. */
+/** A partial listing starts this many transactions before the base backup. */
 const LOOK_BACK = 500n;
 
 /** @throws BackupError or FileError if the listing or the newest manifest is unavailable. */
@@ -76,7 +76,7 @@ function hasGap(archive: Archive): boolean {
   return findRanges(archive).some(({ to }) => archive.logFrom <= to.zxid && to.zxid < end);
 }
 
-/** Returns the parts of bases that have no manifest, and so are none. */
+/** Returns the objects of incomplete base backups, which have no manifest. */
 export async function listUnfinished(
   store: ArchiveStore,
   ensemble: string,
@@ -88,13 +88,13 @@ export async function listUnfinished(
   });
 }
 
-/** Whether the target is at or after a base, and after all that came before it. */
+/** Whether the target is at or after a base backup, and after all that came before it. */
 function isAllReached(
   target: WantedMoment,
   { exactFrom, lineage }: Manifest,
   frame: Archive,
 ): boolean {
-  // Any earlier segment may have shown a time before. In format 2 they are few, and names tell it.
+  // After a clock step, any earlier segment may cover the time. Format 2 has few, so list all.
   if (target.kind === "time" && lineage !== null) return false;
   return isReached(target, { exactFrom, timeMs: latestTimeUpTo(frame, exactFrom) });
 }

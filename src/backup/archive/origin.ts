@@ -5,7 +5,7 @@ import { isUnavailable } from "./store-failures.ts";
 export interface Origin {
   /** The identity of the history. Null for ZooKeeper servers. */
   readonly historyId: string | null;
-  /** `host:port` of each voter's quorum port, or the port and folder of a standalone server. */
+  /** `host:port` of each voter's quorum port, or the port and directory of a standalone server. */
   readonly members: readonly string[];
 }
 
@@ -30,7 +30,7 @@ export function formatOrigin(origin: Origin): Buffer {
   return Buffer.from(`${JSON.stringify({ format: 2, ...origin })}\n`);
 }
 
-/** Returns null if the note is missing or corrupt. No moment depends on it. */
+/** Returns null if the note is missing or corrupt. No recovery point depends on it. */
 export async function readOriginNote(store: ArchiveStore, name: string): Promise<Origin | null> {
   try {
     return readOrigin(JSON.parse((await readWhole(store, name)).toString("utf8")));

@@ -1,4 +1,4 @@
-/** Reads the parts of a base, and checks their checksums. */
+/** Reads the parts of a base backup, and checks their checksums. */
 import { createHash, type Hash } from "node:crypto";
 import { pipeline } from "node:stream/promises";
 import { createZstdDecompress } from "node:zlib";
@@ -54,7 +54,7 @@ export async function readBaseLog(store: ArchiveStore, base: Manifest): Promise<
   });
 }
 
-/** Checks the checksums of a base, and no more. Returns the parts that fail. */
+/** Checks the checksums of a base backup, and no more. Returns the parts that fail. */
 export async function checkBase(store: ArchiveStore, base: Manifest): Promise<Damage[]> {
   const damage: Damage[] = [];
   for (const part of partsOf(base)) {

@@ -1,4 +1,4 @@
-/** Reads the archived transactions of a history, once and in order, past holes and damage. */
+/** Reads the archived transactions of a history, once and in order, past holes and corruption. */
 import { toError } from "../../base/index.ts";
 import { payloadZxid } from "../../wire/index.ts";
 import { compareZxids } from "../names/moment.ts";

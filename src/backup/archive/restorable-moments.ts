@@ -1,19 +1,19 @@
 /**
- * Decides which moments of a history can be restored. Every command, the status of an archiver and
- * the console ask `findRanges()`, and `planRestore()` chooses within its answer.
+ * Decides which recovery points of a history can be restored. Every command, the status of an
+ * archiver and the console ask `findRanges()`, and `planRestore()` chooses within its answer.
  */
 import { compareZxids, spellMoment, type Moment } from "../names/moment.ts";
 import type { Segment } from "../names/object-names-format.ts";
 import type { Archive } from "./archive.ts";
 import { objectsOf, type Manifest } from "./manifest-format.ts";
 
-/** An unbroken range of moments; between two ranges the archive has a gap. */
+/** An unbroken range of recovery points; between two ranges the archive has a gap. */
 export interface MomentRange {
   readonly from: Moment;
   readonly to: Moment;
 }
 
-/** Returns the moments that a usable base and usable segments lead to, oldest first. */
+/** Returns the recovery points that a usable base and usable segments lead to, oldest first. */
 export function findRanges(archive: Archive): MomentRange[] {
   const ranges: MomentRange[] = [];
   for (const base of usableBases(archive)) {
@@ -49,9 +49,9 @@ export function usableBases({ bases, damage }: Archive): Manifest[] {
 }
 
 /**
- * Returns the fewest usable segments that continue the moment `zxid`, as far as any do.
+ * Returns the fewest usable segments that continue the recovery point `zxid`, as far as any do.
  *
- * @param skipsHoles whether to go on with the next segment where none continues.
+ * @param skipsHoles whether to continue with the next segment where none continues.
  */
 export function chainFrom(archive: Archive, zxid: bigint, skipsHoles = false): Segment[] {
   const chain: Segment[] = [];
@@ -75,8 +75,8 @@ export function chainFrom(archive: Archive, zxid: bigint, skipsHoles = false): S
 }
 
 /**
- * Returns all transactions whose zxid and time the archive tells, also by the names of damaged
- * objects, in the order of history. Between two of them, times go back only if theirs do.
+ * Returns all transactions with a known zxid and time, even from corrupt objects' names, in zxid
+ * order. The clock stepped back between two neighbours only if their own times show it.
  */
 export function findKnownMoments({ bases, segments, notes }: Archive): Moment[] {
   const known = new Map<bigint, Moment>();
@@ -88,7 +88,7 @@ export function findKnownMoments({ bases, segments, notes }: Archive): Moment[] 
   return [...known.values()].sort((left, right) => compareZxids(left.zxid, right.zxid));
 }
 
-/** Whether the known time of a moment is that of its transaction, not of an archiver's clock. */
+/** Whether a recovery point is dated by its transaction, rather than by an archiver's clock. */
 export function hasLeaderTime({ bases, segments, notes }: Archive, zxid: bigint): boolean {
   return (
     bases.some((base) => base.exactFrom === zxid && base.isLeaderTime) ||
@@ -108,7 +108,7 @@ export function momentOfBase({ exactFrom, timeMs }: Manifest): Moment {
   return { zxid: exactFrom, timeMs };
 }
 
-/** An archiver's clock may differ from the leader's. A segment around the base knows better. */
+/** The archiver's clock may be skewed, so clamp the time to that of the enclosing segment. */
 function placeBase(base: Manifest, segments: readonly Segment[]): Moment {
   const { exactFrom: zxid, timeMs, isLeaderTime } = base;
   const around = isLeaderTime

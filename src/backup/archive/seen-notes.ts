@@ -1,6 +1,6 @@
 /**
- * Notes how far an archiver has come. So a reader knows that the end of the log is lost and not
- * just quiet, and a time after the last transaction can be restored.
+ * Records the archiver's progress. This lets a reader distinguish a lost log tail from an idle
+ * ensemble, and restore to a time after the last transaction.
  */
 import { parseSeenName, seenName, type SeenNote } from "../names/object-names-format.ts";
 import { inBatches } from "../stores/in-batches.ts";
@@ -24,7 +24,7 @@ export async function writeNote(
   return name;
 }
 
-/** Removes the notes that the note `name` outdates. */
+/** Deletes the progress records that `name` supersedes. */
 export async function removeNotesBefore(
   store: ArchiveStore,
   ensemble: string,

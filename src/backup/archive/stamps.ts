@@ -1,8 +1,8 @@
 /**
- * Tells from a snapshot alone whether it continues an earlier one. A node carries three stamps: its
- * creation, its last change, and the last change of its children. In one history, a stamp from
- * before the earlier snapshot was in that snapshot too. A manifest keeps hashes of some stamps.
- * They tell no path and no value, so an archiver without a private key can compare them.
+ * Determines from a snapshot alone whether it descends from an earlier one. A znode has three
+ * stamps: creation, last data change, and last child change. Within one history, a stamp that
+ * predates the earlier snapshot must be in it too. Manifests store hashes of sampled stamps. These
+ * reveal no paths or data, so an archiver without a private key can compare them.
  */
 import { MARK_PATH, isZooKeeperPath, type SnapshotNode } from "../../wire/index.ts";
 import type { Moment } from "../names/moment.ts";

@@ -1,4 +1,4 @@
-/** Tells of each history in a store whose it is, and which times it has. It needs no key. */
+/** Summarises each history in a store: its servers and recovery window. Needs no key. */
 import { toError } from "../../base/index.ts";
 import type { ArchiveStore } from "../stores/store.ts";
 import type { Archive } from "./archive.ts";
@@ -15,7 +15,7 @@ export interface HistorySummary {
   readonly spans: readonly (readonly [number, number])[];
 }
 
-/** The warnings name the folders that cannot be read. @throws if the store cannot be listed. */
+/** The warnings name the directories that cannot be read. @throws if the store cannot be listed. */
 export async function summariseHistories(
   store: ArchiveStore,
 ): Promise<{ readonly histories: HistorySummary[]; readonly warnings: string[] }> {
@@ -35,7 +35,7 @@ export async function summariseHistories(
   return { histories, warnings };
 }
 
-/** A range lasts as long as an archiver has seen that nothing followed it. */
+/** A range extends to the last time that an archiver saw the ensemble idle. */
 function findSpans(archive: Archive): HistorySummary["spans"] {
   return findRanges(archive).map(({ from, to }) => {
     const quiet = archive.notes.filter(({ zxid }) => zxid === to.zxid);

@@ -1,6 +1,6 @@
 /**
- * One connection of an archiver: what the leader sends becomes a base, segments, or both. The
- * leader is never slowed down. If the archive takes too little, the connection ends.
+ * One archiver connection: turns the leader's stream into a base backup, segments, or both. It
+ * never slows the leader down: if the store cannot keep up, the connection is closed.
  */
 import { toError, type Clock } from "../../base/index.ts";
 import { formatHex } from "../../wire/index.ts";
@@ -19,17 +19,17 @@ import type { TailStart } from "./tail.ts";
 
 /** Transactions that may wait for the archive, in bytes. */
 const WAITING_BYTES_MAX = 64 * 1024 * 1024;
-/** A catch-up pauses while so many bytes wait. The server reads it from its log. */
+/** A catch-up pauses while this many bytes wait. The server reads it from its log. */
 const CATCH_UP_BYTES_MAX = 16 * 1024 * 1024;
 
 /** Where the history of the ensemble is, and where it ends. */
 export interface ArchivePlace {
   readonly store: ArchiveStore;
   readonly ensemble: string;
-  /** Zxid of the last archived transaction; null asks the leader for all data. */
+  /** Zxid of the last archived transaction; null requests a snapshot. */
   readonly lastZxid: bigint | null;
   readonly lineage: Lineage;
-  /** The names of objects that are known to be damaged. */
+  /** The names of objects that are known to be corrupt. */
   readonly damaged?: ReadonlySet<string>;
   /** Set if the leader's snapshot must prove that it continues the history. */
   readonly proof?: {
@@ -50,10 +50,10 @@ export class OtherHistoryError extends Error {
   override readonly name = "OtherHistoryError";
 }
 
-/** The leader has begun to send all data, and it did not get into the archive. */
+/** A snapshot transfer started, but the base backup was not stored. */
 export class FailedBaseError extends Error {
   override readonly name = "FailedBaseError";
-  /** The history to maintain. A full store aborts the proof, so there an unrefuted one counts. */
+  /** The history to prune. A full store aborts verification, so then an unverified one counts. */
   readonly ensemble: string | undefined;
 
   constructor(cause: Error, { ensemble, proof }: ArchivePlace) {
@@ -94,7 +94,8 @@ export class ArchiveLink implements TailReceiver {
     this.#tail = tail;
     this.#tools = tools;
     void tail.ended.then((reason) => {
-      // A base that has arrived in full no longer needs the connection. A rejected one never ends.
+      // A base backup that has arrived in full no longer needs the connection. A rejected one never
+      // ends.
       if (this.#segments === undefined || reason instanceof OtherHistoryError) this.#fail(reason);
     });
     tail.follow(place.lastZxid, this);
@@ -111,7 +112,7 @@ export class ArchiveLink implements TailReceiver {
     return this.#segments?.archived ?? this.#base;
   }
 
-  /** The last transaction at the last PING, and the least that the leader's clock showed then. */
+  /** The last transaction at the last PING, and a lower bound on the leader's clock then. */
   get quiet(): (Moment & { readonly untilMs: number }) | null {
     return this.#quiet;
   }
@@ -181,7 +182,7 @@ export class ArchiveLink implements TailReceiver {
     }
     this.#segments.add(payload);
     if (this.#segments.waitingBytes > WAITING_BYTES_MAX) {
-      this.close(new BackupError("refused", "The archive is slower than the ensemble"));
+      this.close(new BackupError("refused", "Archiving cannot keep up with the write rate"));
     } else if (this.#flow === "catch-up" && this.#segments.waitingBytes > CATCH_UP_BYTES_MAX) {
       this.#flow = "paused";
       this.#tail.setPaused(true);

@@ -13,34 +13,34 @@ export function createArchiverRegistry(status: ArchiverStatus): Registry {
   const seconds = (timeMs: number | null | undefined): number | null =>
     timeMs === null || timeMs === undefined ? null : timeMs / 1000;
 
-  gauge("following", "1 while the archiver follows the ensemble", () => {
+  gauge("following", "1 while the archiver is streaming from the ensemble", () => {
     return Number(status.isFollowing);
   });
-  gauge("lag_seconds", "For how long the archive may have lacked something", () => {
+  gauge("lag_seconds", "Time since the archive was last known to be complete", () => {
     return status.lagSeconds;
   });
   gauge("last_zxid", "Zxid of the newest archived transaction; rounded above 2^53", () =>
     status.end === null ? null : Number(status.end.zxid),
   );
-  gauge("last_zxid_epoch", "The epoch of that zxid", () =>
+  gauge("last_zxid_epoch", "Epoch of the newest archived zxid", () =>
     status.end === null ? null : zxidEpoch(status.end.zxid),
   );
-  gauge("last_zxid_counter", "The counter of that zxid", () =>
+  gauge("last_zxid_counter", "Counter of the newest archived zxid", () =>
     status.end === null ? null : zxidCounter(status.end.zxid),
   );
   gauge("last_transaction_timestamp_seconds", "Time of the newest archived transaction", () =>
     seconds(status.end?.timeMs),
   );
-  gauge("last_base_timestamp_seconds", "Time of the newest base", () =>
+  gauge("last_base_timestamp_seconds", "Time of the newest base backup", () =>
     seconds(status.base?.timeMs),
   );
-  gauge("last_drill_timestamp_seconds", "Time of the last good drill", () =>
+  gauge("last_drill_timestamp_seconds", "Time of the last successful restore test", () =>
     seconds(status.verifiedMs),
   );
-  gauge("drill_age_seconds", "Since the last good drill, or the start if there was none", () => {
+  gauge("drill_age_seconds", "Time since a restore test last passed, or since startup", () => {
     return status.drillAgeSeconds;
   });
-  gauge("gaps", "Gaps between the moments that can be restored", () => status.gapCount);
+  gauge("gaps", "Gaps in the recovery window", () => status.gapCount);
   new Counter({
     name: "ensemble_backup_failures_total",
     help: "Failures by task",

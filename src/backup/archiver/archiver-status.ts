@@ -32,14 +32,14 @@ import type { ArchiverTask, UpkeepEvent } from "./upkeep-event.ts";
 export interface ArchiverReport {
   readonly ensemble: string | null;
   readonly following: boolean;
-  /** The oldest and the newest moment that can be restored. */
+  /** The oldest and the latest recovery point that can be restored. */
   readonly from: string | null;
   readonly to: string | null;
   readonly lagSeconds: number | null;
   readonly gaps: readonly { readonly from: string; readonly to: string }[];
   readonly lastBaseTime: string | null;
   readonly lastVerifiedTime: string | null;
-  /** Since the last good drill, or since the start if there was none. */
+  /** Since the last successful restore test, or since the start if there was none. */
   readonly drillAgeSeconds: number;
   readonly lastError: string | null;
   /** How often its task has failed in a row, and since when. */
@@ -47,12 +47,12 @@ export interface ArchiverReport {
   readonly failingSince: string | null;
   /** Why `/readyz` fails. */
   readonly problems: readonly string[];
-  /** Of the newest base. */
+  /** Of the newest base backup. */
   readonly nodeCount: number | null;
   readonly sizeBytes: number | null;
 }
 
-/** The keys of so many of the newest segments are checked. */
+/** The keys of this many of the newest segments are checked. */
 const CHECKED_MAX = 128;
 
 export class ArchiverStatus {
@@ -70,7 +70,7 @@ export class ArchiverStatus {
   #logFrom = 0n;
   #base: Manifest | null = null;
   #needsNewKeys = false;
-  /** The readings in a row in which the newest moment could not be restored. */
+  /** Consecutive refreshes in which the latest recovery point was not restorable. */
   #brokenCount = 0;
   #verifiedMs: number | null = null;
   #end: Moment | null = null;
@@ -99,7 +99,7 @@ export class ArchiverStatus {
     return this.#isOutdated;
   }
 
-  /** Transactions since the newest base. */
+  /** Transactions since the newest base backup. */
   get newCount(): number {
     return this.#newCount;
   }
@@ -108,7 +108,7 @@ export class ArchiverStatus {
     return this.#base;
   }
 
-  /** True if the newest moment cannot be restored, or not with each of today's keys. */
+  /** True if the latest recovery point is not restorable with every current key. */
   get needsNewBase(): boolean {
     return this.#needsNewKeys || this.#isBroken;
   }
@@ -118,12 +118,12 @@ export class ArchiverStatus {
     return this.#brokenCount > 1;
   }
 
-  /** When the last good drill began, in ms; null if that is unknown. */
+  /** When the last successful restore test began, in ms; null if that is unknown. */
   get verifiedMs(): number | null {
     return isFuture(this.#verifiedMs ?? 0, this.#clock.wallMs()) ? null : this.#verifiedMs;
   }
 
-  /** Seconds since the last good drill, or since the start if there was none. */
+  /** Seconds since the last successful restore test, or since the start if there was none. */
   get drillAgeSeconds(): number {
     const { verifiedMs } = this;
     if (verifiedMs === null) return Math.floor(this.#clock.monotonicMs() - this.#startedMs) / 1000;
@@ -143,7 +143,7 @@ export class ArchiverStatus {
     return this.#errors.get(task);
   }
 
-  /** For how long the archive may have lacked something; null before it was complete once. */
+  /** Time since the archive was last known to be complete; null if it never was. */
   get lagSeconds(): number | null {
     if (this.#completeMs === null) return null;
     return Math.max(0, this.#clock.wallMs() - this.#completeMs) / 1000;
@@ -214,7 +214,7 @@ export class ArchiverStatus {
     if (end !== undefined && end.zxid > (this.#end?.zxid ?? 0n)) this.#advance(end);
   }
 
-  /** Looks whether somebody has removed the newest base, which costs less than `refresh`. */
+  /** Checks that the newest base backup still exists. Cheaper than `refresh`. */
   async checkBase(): Promise<void> {
     if (this.#base === null || this.#isBroken) return;
     const parts = partsOf(this.#base).map(({ name }) => name);
@@ -248,23 +248,23 @@ export class ArchiverStatus {
     };
   }
 
-  /** Returns the reasons why the archive does not have every moment now; empty if it does. */
+  /** Returns the reasons why the archive is not up to date; empty if it is. */
   findProblems(): string[] {
     const failing = (task: ArchiverTask): string => {
       const streak = this.#errors.get(task);
       return streak === undefined ? "" : `: ${describeStreak(streak, this.#clock.monotonicMs())}`;
     };
     if (this.#errors.has("archive")) return [`Not archiving${failing("archive")}`];
-    if (!this.#isFollowing) return ["The archiver does not follow the ensemble yet"];
-    if (this.#base === null) return [`No usable base is known yet${failing("status")}`];
+    if (!this.#isFollowing) return ["The archiver is not connected to the ensemble yet"];
+    if (this.#base === null) return [`No usable base backup found yet${failing("status")}`];
     if (this.#isBroken)
-      return [`Objects of the archive are gone: it needs a base${failing("base")}`];
+      return [`Archive objects are missing: a new base backup is required${failing("base")}`];
     if (this.#needsNewKeys)
-      return [`The new key can restore nothing before the next base${failing("base")}`];
+      return [`The new key cannot restore anything until the next base backup${failing("base")}`];
     const lag = this.lagSeconds;
     if (lag === null) return ["The archiver is catching up"];
     if (lag <= LIMITS.archiveLagSeconds) return [];
-    return [`The archive has taken nothing for ${Math.round(lag)} s`];
+    return [`Nothing has been archived for ${Math.round(lag)} s`];
   }
 
   #findGaps(): { from: string; to: string }[] {
@@ -275,13 +275,13 @@ export class ArchiverStatus {
   async #isReadable(archive: Archive, base: Manifest): Promise<boolean> {
     const objects = [...partsOf(base), ...chainFrom(archive, base.exactFrom).slice(-CHECKED_MAX)];
     for (const { name } of this.#store.encrypts === true ? objects : []) {
-      // A segment may have been merged meanwhile. Damage is found by those who read it.
+      // A segment may have been merged meanwhile. Corruption is found by those who read it.
       if ((await this.#store.isForAllReaders?.(name).catch(skipLost)) === false) return false;
     }
     return true;
   }
 
-  /** Nothing that is known of one history holds for the next. */
+  /** Resets the state when the archiver switches to another history. */
   #forget(): void {
     this.#ranges = [];
     this.#base = null;
@@ -303,7 +303,7 @@ export class ArchiverStatus {
     this.#errors.set(task, streak);
   }
 
-  /** Counts the transactions from the newest base on. */
+  /** Counts the transactions from the newest base backup on. */
   #count(base: Manifest, end: Moment | null): void {
     this.#base = base;
     this.#newCount = 0;

@@ -1,7 +1,7 @@
 /**
  * Follows an ensemble and archives each transaction. It keeps no state of its own, and continues
  * where the archive ends. If the ensemble no longer has what the archive lacks, a new base begins,
- * and the moments in between are a gap.
+ * and the recovery points in between are a gap.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { extendStreak, hasLasted, toError, type Streak } from "../../base/index.ts";
@@ -20,7 +20,7 @@ import { LostLinkError } from "./tail-link.ts";
 const SEGMENT_MS = 1000;
 const CATCH_UP_MS = 50;
 const RETRY_MS = 1000;
-/** Longest pause after bases that failed, in ms. Each costs the leader a pass over all its data. */
+/** Maximum backoff after failed base backups, in ms. Each costs the leader a full snapshot. */
 const BASE_RETRY_MS_MAX = 300_000;
 
 export type ArchiverEvent =
@@ -30,7 +30,7 @@ export type ArchiverEvent =
   | { readonly kind: "notice" | "warning"; readonly message: string }
   | { readonly kind: "lost"; readonly reason: string; readonly ensemble?: string | undefined };
 
-/** Reported about once a second: all that had come at a time is in the archive. */
+/** Emitted about once a second, when everything received so far is archived. */
 export interface ArchivedEvent {
   readonly kind: "archived";
   readonly zxid: bigint | null;
@@ -43,7 +43,7 @@ export interface ArchivedEvent {
 export interface CreatedBase {
   readonly ensemble: string;
   readonly manifest: Manifest;
-  /** What the user must know: why a new history has begun, or what is damaged. */
+  /** Warnings for the user: why a new history has begun, or what is corrupt. */
   readonly notices: readonly string[];
 }
 
@@ -58,16 +58,16 @@ export async function createBase(
   signal?: AbortSignal,
 ): Promise<CreatedBase> {
   const { link, base, notices } = await joinWithin(options, waitMs, signal);
-  link.close(new Error("the base is complete"));
-  if (base === null) throw new BackupError("refused", "The leader has not sent its data");
-  // The base is whole without the note.
+  link.close(new Error("the base backup is complete"));
+  if (base === null) throw new BackupError("refused", "The leader did not send a snapshot");
+  // The base backup is valid without the progress record.
   await new LinkRecorder(link, options.clock, () => undefined).note().catch(() => undefined);
   return { ensemble: link.place.ensemble, manifest: base, notices };
 }
 
 /**
  * Archives until `signal` aborts; connects again whenever the connection ends.
- * @throws the last error, if it lasts and nothing has been archived since the start.
+ * @throws the last error, if it persists and nothing has been archived since the start.
  */
 export async function runArchiver(
   options: ArchiverOptions,
@@ -182,8 +182,8 @@ async function joinWithin(
 function explainLoss(cause: unknown): Error {
   if (!(cause instanceof LostLinkError)) return toError(cause);
   const lines = [
-    `The server has not sent all data: ${cause.message}`,
-    "It may have stopped, lost its leader, or given up a slow reader: see its log, and try again",
+    `The snapshot transfer was interrupted: ${cause.message}`,
+    "The server may have stopped, lost its leader, or dropped a slow reader. See its log and retry",
   ];
   return new BackupError("refused", lines.join("\n"), { cause });
 }

@@ -1,6 +1,6 @@
 /**
- * Finds a way to the transactions of an ensemble: the quorum port where it is open to the archiver,
- * because ACLs do not apply there, and otherwise a feed of the client port.
+ * Connects to an ensemble's transaction stream. Prefers the quorum port, where ACLs do not apply,
+ * and falls back to a feed on the client port.
  */
 import { formatAddress } from "../../base/index.ts";
 import {
@@ -28,18 +28,18 @@ export interface SourceOptions extends QuorumOptions {
   readonly access?: () => Access;
 }
 
-/** Time to find a server that answers. Archivers ask again, and stop only between two attempts. */
+/** Connect timeout. Archivers retry, and can stop only between attempts. */
 const CONNECT_MS_MAX = 8000;
-/** Time for the answer of a port, and the same while the feed is still to be tried. */
+/** Response timeouts. The short one applies while the feed remains as a fallback. */
 const ANSWER_MS_MAX = 20_000;
 const QUICK_ANSWER_MS_MAX = 2000;
 
 const STANDALONE =
-  "it is standalone, and has no port for archivers. Give it a line server.1 and " +
-  "standaloneEnabled=false, which makes it an ensemble of one, or run this version of Ensemble " +
+  "it is standalone, and has no port for archivers. Add a server.1 line and " +
+  "standaloneEnabled=false to make it a one-member ensemble, or run this version of Ensemble " +
   "on its data. 'ensemble restore' and 'ensemble export --archive' also read a copy of its " +
-  "dataDir. If it leads a restored ensemble, it only lacks the list of members: " +
-  "name a follower too";
+  "dataDir. If it leads a restored ensemble, only its member list is missing: " +
+  "add a follower to the connection string";
 
 class NoMembersError extends Error {}
 
@@ -77,7 +77,7 @@ class Source implements EnsembleSource {
     const reasons = [...failures].map(([place, { message }]) => `  ${place}: ${message}`);
     throw new BackupError(
       "refused",
-      ["No server lets an archiver follow it", ...reasons].join("\n"),
+      ["No server accepted the archiver's connection", ...reasons].join("\n"),
     );
   }
 
@@ -90,7 +90,7 @@ class Source implements EnsembleSource {
     return this.#options.access?.() ?? {};
   }
 
-  /** Tries the ways that one of `servers` knows of. */
+  /** Tries the quorum ports and the feed that one of `servers` advertises. */
   async #openAt(
     servers: string,
     failures: Failures,
@@ -180,16 +180,16 @@ function includes(failures: Failures, kind: new (...parts: never[]) => Error): b
   return [...failures.values()].some((error) => error instanceof kind);
 }
 
-/** Lists what a leader that gives no reasons may miss. */
+/** Lists the likely causes when a leader rejects the archiver without a reason. */
 function needsOf(kind: ServerKind, { sid, dialler }: QuorumOptions): string {
   const isOurs = kind !== "zookeeper";
-  const which = dialler?.hasTls === true ? "that it trusts" : "by --quorum-tls";
+  const which = dialler?.hasTls === true ? "that it trusts" : "from --quorum-tls";
   const guest = isOurs ? ", with a name in ensemble.ssl.quorum.guests" : "";
   return [
     "a quorum port that this machine can reach",
     ...(isOurs ? ["reconfigEnabled=true or ensemble.joiners=true"] : []),
     ...(sid === undefined ? [] : [`no other server or archiver with the id ${sid} (--id)`]),
     `with sslQuorum, a certificate ${which}${guest}`,
-    ...(dialler?.logsIn === true ? [] : ["with quorum SASL, a login by --quorum-config"]),
+    ...(dialler?.logsIn === true ? [] : ["with quorum SASL, a login from --quorum-config"]),
   ].join("; ");
 }

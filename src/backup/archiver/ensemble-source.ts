@@ -20,7 +20,7 @@ export interface OpenTail {
   readonly leader: Leader;
   /** Resolves to the reason when the connection has ended. */
   readonly ended: Promise<Error>;
-  /** Asks for the transactions after `lastZxid`, or for all data if it is null. Call it once. */
+  /** Asks for the transactions after `lastZxid`, or for a snapshot if it is null. Call it once. */
   follow(lastZxid: bigint | null, receiver: TailReceiver): void;
   /** Stops or resumes reading from the server. */
   setPaused(isPaused: boolean): void;

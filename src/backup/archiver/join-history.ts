@@ -31,35 +31,35 @@ export interface Joined {
   readonly link: ArchiveLink;
   /** Null if the log is continued. */
   readonly base: Manifest | null;
-  /** What the user must know: why a new history has begun, or what is damaged. */
+  /** Warnings for the user: why a new history has begun, or what is corrupt. */
   readonly notices: readonly string[];
   /** The latest recovery point before this connection, unless the history is new. */
   readonly formerEnd?: Moment | undefined;
 }
 
 export interface JoinOptions {
-  /** Whether to take a base also where the log could be continued. */
+  /** Whether to take a base backup also where the log could be continued. */
   readonly wantsBase: boolean;
-  /** Whether to read the newest base before the log is continued. @default false */
+  /** Whether to read the newest base backup before the log is continued. @default false */
   readonly checksBase?: boolean;
   /** The newest segments that former calls have found intact, by name. The call updates it. */
   readonly intact?: Set<string>;
   readonly signal?: AbortSignal | undefined;
 }
 
-/** An archiver reads so many of the newest segments before it goes on. Drills read the others. */
+/** Number of recent segments verified before resuming. Restore tests verify the others. */
 const CHECKED_MAX = 128;
 
-/** Histories of which an archiver tells why it does not continue them. */
+/** Maximum number of rejected histories to report. */
 const REASONS_MAX = 3;
 
 /** @throws BackupError, ZkError, FileError or FailedBaseError */
 export async function joinHistory(options: ArchiverOptions, how: JoinOptions): Promise<Joined> {
   const { store, source, clock } = options;
-  // A leader should not be asked in vain while the store is away.
+  // List first, so that the leader is not contacted while the store is unreachable.
   const folders = await store.listFolders();
   const connections = new Connections(source, how.signal);
-  // It does not wait for a long listing either, so each question has a connection of its own.
+  // The leader would time out during a long listing, so each query uses a new connection.
   const leader = await connections.findLeader();
   const follow = async (place: Omit<ArchivePlace, "store">, notices: string[]): Promise<Joined> => {
     const tools = { clock, touch: () => source.touch() };
@@ -91,14 +91,16 @@ export async function joinHistory(options: ArchiverOptions, how: JoinOptions): P
       return { ...(await follow({ ...place, ...proof }, notices)), formerEnd };
     } catch (error) {
       if (!(error instanceof OtherHistoryError)) throw error;
-      reasons.push(`This is not the history '${candidate.archive.ensemble}'. ${error.message}`);
+      reasons.push(`Cannot continue history '${candidate.archive.ensemble}'. ${error.message}`);
     }
   }
   if (failure !== null) throw failure;
   const origin = originOf(leader);
   const ensemble = await claimHistory(store, name, origin, taken);
   const notices =
-    reasons.length === 0 ? [] : [...reasons.slice(0, REASONS_MAX), `So '${ensemble}' begins`];
+    reasons.length === 0
+      ? []
+      : [...reasons.slice(0, REASONS_MAX), `Starting history '${ensemble}'`];
   return follow(
     { ensemble, lastZxid: null, lineage: { origin, follows: 0n, latestMs: 0 } },
     notices,
@@ -106,7 +108,7 @@ export async function joinHistory(options: ArchiverOptions, how: JoinOptions): P
 }
 
 /**
- * Returns the histories in the order of their likelihood, and the folders that are not free. It
+ * Returns the histories in the order of their likelihood, and the directories that are not free. It
  * stops at a transient failure or a failed listing, which matters only if no newer history matches.
  */
 async function readCandidates(
@@ -139,7 +141,7 @@ function findPlace(
   leader: Leader,
   continuesLog: boolean,
 ): Omit<ArchivePlace, "store"> {
-  // What is lost after the last moment that can be restored is asked for again.
+  // Fetch everything after the last restorable point again.
   const lastZxid = continuesLog ? (findRanges(archive).at(-1)?.to.zxid ?? null) : null;
   const latestMs = latestTimeUpTo(archive, end.zxid);
   const lineage = { origin: originOf(leader), follows: end.zxid, latestMs };
@@ -210,6 +212,6 @@ class Connections {
       leader.epoch === epoch && leader.ensembleId === ensembleId && leader.historyId === historyId;
     if (isSame && signal?.aborted !== true) return tail;
     stop();
-    throw new BackupError("refused", "Another leader was elected meanwhile");
+    throw new BackupError("refused", "The leader changed while the archiver was connecting");
   }
 }

@@ -1,4 +1,4 @@
-/** Tells errors that only a person can end from those that may pass. */
+/** Distinguishes permanent errors, which need an administrator, from transient ones. */
 import { errnoOf } from "../../base/index.ts";
 import { hasCode } from "../../client/index.ts";
 import { isStoreFull } from "../archive/store-failures.ts";
@@ -6,7 +6,7 @@ import { BackupError } from "../backup-error.ts";
 import { statusOf } from "../stores/s3-errors.ts";
 
 const FILE_ERRORS = ["EACCES", "EEXIST", "ENOTDIR", "EPERM", "EROFS"];
-/** A wrong region, login, right or bucket. */
+/** Wrong region, credentials, permissions or bucket. */
 const HTTP_STATUSES = [301, 401, 403, 404];
 
 /** Pruning can free a full store, which Ceph reports with 403. */

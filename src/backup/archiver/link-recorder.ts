@@ -1,4 +1,4 @@
-/** Writes what a connection brings to the archive, and keeps the end of the archive in order. */
+/** Flushes a connection's transactions, records progress, and checks the archive's tail. */
 import { toError, type Clock } from "../../base/index.ts";
 import { zxidEpoch } from "../../wire/index.ts";
 import { findFork } from "../archive/find-fork.ts";
@@ -10,9 +10,9 @@ import type { ArchiveLink } from "./archive-link.ts";
 
 /** Pause between two rounds of notes and removals, in ms. */
 const ROUND_MS = 60_000;
-/** A step is reported after so many failed rounds in a row. Each round retries it. */
+/** A step is reported after this many failed rounds in a row. Each round retries it. */
 const FAILURES_MAX = 3;
-/** Each so many notes that could not be removed add one round to the interval between notes. */
+/** The interval between progress records grows by a round per this many undeleted ones. */
 const NOTES_PER_ROUND = 500;
 
 const FAILURES = {
@@ -21,11 +21,11 @@ const FAILURES = {
   oldSegments: "Segment merging is paused until objects can be deleted",
 };
 
-/** In each of so many rounds, the listing must still lead to what was archived. */
+/** Rounds between checks that the last archived transaction is still restorable. */
 const ROUNDS_PER_LOOK = 5;
 
 const SHARED = "Another ensemble writes to this history";
-const BROKEN = "The archive has lost objects that its newest moment needs";
+const BROKEN = "The archive is missing objects required for its latest recovery point";
 
 export class LinkRecorder {
   readonly #link: ArchiveLink;
@@ -56,7 +56,7 @@ export class LinkRecorder {
   async flush(): Promise<void> {
     const { segments } = this.#link;
     await segments.flush().finally(async () => {
-      // Merging without deleting would fill the store. A drill merges what is left out here.
+      // Merging without deleting would fill the store. A restore test merges what is left out here.
       if (this.#failures.oldSegments >= FAILURES_MAX) segments.recent.forget();
       else await segments.recent.merge().catch(() => undefined);
     });
@@ -81,7 +81,7 @@ export class LinkRecorder {
     const before = this.#quiet;
     this.#quiet = quiet;
     if (archived === null) return;
-    // A leader that has lost its quorum goes on for a while, so only an earlier PING is believed.
+    // A leader keeps pinging briefly after losing its quorum, so trust only an earlier PING.
     const isQuiet = before?.zxid === archived.zxid && quiet !== before;
     const note = { ...archived, untilMs: isQuiet ? before.untilMs : archived.timeMs };
     this.#ownZxid = note.zxid;
@@ -106,12 +106,12 @@ export class LinkRecorder {
     }
   }
 
-  /** Returns why this connection must not go on; null if it may. */
+  /** Returns why this connection must not continue; null if it may. */
   async #findTrouble(): Promise<string | null> {
     const { place, leader, segments } = this.#link;
     const { store, ensemble, lineage } = place;
-    // A copy of the ensemble shows first in its notes. Another archiver of this ensemble is not
-    // ahead for a whole round.
+    // A cloned ensemble shows up first in the progress records: another archiver of this ensemble
+    // would not stay ahead for a whole round.
     const isCaughtUp = segments.archivedTo >= lineage.follows;
     if (isCaughtUp && this.#notedZxid > segments.archivedTo) return SHARED;
     const notes = await listNotes(store, ensemble);

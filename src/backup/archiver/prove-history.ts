@@ -25,7 +25,7 @@ import { isLasting } from "./lasting-error.ts";
 export interface Candidate {
   readonly archive: Archive;
   readonly origin: Origin;
-  /** Its newest known moment. */
+  /** Its newest known recovery point. */
   readonly end: Moment;
   /** Set if its newest manifest or its origin is permanently unreadable. It cannot be continued. */
   readonly denied?: Error;
@@ -34,13 +34,13 @@ export interface Candidate {
 /** A reason says why the ensemble does not continue the history. */
 export type Verdict = "same" | "unknown" | { readonly reason: string };
 
-/** Restores of format 1 (0.1.0) raised the epoch by so much, and left no other mark. */
+/** Restores of format 1 (0.1.0) raised the epoch by this much, and left no other mark. */
 const RESTORE_EPOCHS = 1000;
 
-/** A follower that feeds an archiver may lag. It has the time between so many PINGs to catch up. */
+/** A follower that feeds an archiver may lag. It gets this many PINGs to catch up. */
 const PINGS_MAX = 2;
 
-/** Returns null if the folder tells no moment. */
+/** Returns null if the directory has no known recovery point. */
 export async function readCandidate(
   store: ArchiveStore,
   archive: Archive,
@@ -66,7 +66,7 @@ export async function evaluateByLog(
   if (fork !== null) return { reason: describeFork(archive, fork) };
   if (leader.epoch < zxidEpoch(end.zxid)) return lacks(end);
   if (hasOtherMembers(origin, leader)) {
-    return { reason: `It came from other servers: ${origin.members.join(", ")}` };
+    return { reason: `It was archived from other servers: ${origin.members.join(", ")}` };
   }
   const found = zxidCounter(end.zxid) === 0 ? "unknown" : await askFor(await open(), end.zxid);
   if (found === null) return lacks(end);
@@ -74,7 +74,7 @@ export async function evaluateByLog(
   if (found !== "unknown" && hasLeaderTime(archive, end.zxid)) {
     return { reason: `The ensemble has ${spellMoment(found)} in place of ${spellMoment(end)}` };
   }
-  return hasOtherId(origin, leader) ? { reason: "The ensemble has another identity" } : "unknown";
+  return hasOtherId(origin, leader) ? { reason: "The ensemble's history ID differs" } : "unknown";
 }
 
 /** Returns the newest snapshot of a history, with its stamps if they can be had. */
@@ -116,13 +116,13 @@ export function evaluateBySnapshot(
   const restoredAt = earlier.stamps?.restoredAt;
   const isMarked =
     restoredAt === undefined ? stamps.restoredAt > end.zxid : stamps.restoredAt !== restoredAt;
-  if (counts.foreign > 0) return "The ensemble has old nodes that the history never had";
-  if (isMarked || (isJump && !hasSameId)) return "The ensemble was restored since";
-  if (counts.misdated > 0) return `The ensemble had other changes around ${spellMoment(end)}`;
+  if (counts.foreign > 0) return "The ensemble has old znodes that were never in this history";
+  if (isMarked || (isJump && !hasSameId)) return "The ensemble has since been restored";
+  if (counts.misdated > 0) return `The ensemble diverged around ${spellMoment(end)}`;
   // An empty tree has nothing to share.
   const isShared = counts.shared > 0 || earlier.stamps?.sample.length === 0;
   const isNamed = earlier.stamps === null && leader.ensembleId !== null;
-  return hasSameId || isShared || isNamed ? null : "Nothing proves that the ensemble continues it";
+  return hasSameId || isShared || isNamed ? null : "Cannot verify that it is this ensemble's";
 }
 
 function lacks(end: Moment): { readonly reason: string } {
@@ -149,7 +149,7 @@ async function askFor(tail: OpenTail, zxid: bigint): Promise<Moment | null | "un
     snapshot: () => ({ write: () => true, onDrain: ignore, node: ignore, end: ignore }),
   });
   void tail.ended.then((cause) => {
-    reject(new BackupError("refused", `The leader has not answered: ${cause.message}`, { cause }));
+    reject(new BackupError("refused", `The leader did not respond: ${cause.message}`, { cause }));
   });
   try {
     return await promise;

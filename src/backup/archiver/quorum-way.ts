@@ -1,4 +1,4 @@
-/** An archiver's way in by the quorum port, or by the port for observers. */
+/** Connects an archiver through the quorum port or the observer master port. */
 import { randomInt } from "node:crypto";
 import { createConnection, type Socket } from "node:net";
 import type { FeedOffer } from "../../wire/index.ts";
@@ -38,7 +38,7 @@ export interface QuorumRound {
   readonly timeoutMs: number;
 }
 
-/** The failures of an attempt to follow, by their places. */
+/** Connection failures, by address. */
 export type Failures = Map<string, Error>;
 
 const plainDialler: QuorumDialler = {
@@ -55,13 +55,13 @@ export function quorumProblem(
 ): string | undefined {
   const isMember = sid !== undefined && members.ids.has(sid);
   if (!offer.takesJoiners && !offer.isLedByZooKeeper && !isMember) {
-    return "it is for members only, without reconfigEnabled=true or ensemble.joiners=true";
+    return "it accepts only members, unless reconfigEnabled=true or ensemble.joiners=true";
   }
   if (offer.needsTls && !dialler.hasTls) {
     const guest = offer.isLedByZooKeeper ? "" : " and a name in ensemble.ssl.quorum.guests";
     return `the archiver needs --quorum-tls${guest}`;
   }
-  if (offer.needsLogin && !dialler.logsIn) return "the archiver needs a login by --quorum-config";
+  if (offer.needsLogin && !dialler.logsIn) return "the archiver needs a login from --quorum-config";
   return undefined;
 }
 
@@ -89,8 +89,8 @@ export async function followQuorumPort(
 }
 
 /**
- * An Ensemble leader takes one learner with an id, so its range is wide. A ZooKeeper leader takes
- * several, but keeps metrics for each id that it has ever seen, so its range is narrow.
+ * An Ensemble leader accepts one learner per id, so its range is wide. A ZooKeeper leader accepts
+ * duplicates, but keeps metrics for every id it has seen, so its range is narrow.
  */
 const RANGES = {
   wide: { first: 1_000_000, count: 2_000_000_000 },

@@ -7,9 +7,9 @@ import type { Segment } from "../names/object-names-format.ts";
 import { inBatches } from "../stores/in-batches.ts";
 import type { ArchiveStore } from "../stores/store.ts";
 
-/** So many segments become one, and so many of those again. */
+/** Number of segments merged into one, at each level. */
 const MERGE_COUNT = 60;
-/** A segment with so many bytes before its compression is not worth being written again. */
+/** A segment with this many bytes before its compression is not worth being written again. */
 const LARGE_BYTES = 4 * 1024 * 1024;
 
 interface Piece {
@@ -27,7 +27,7 @@ export class RecentSegments {
   #open: Piece[] = [];
   /** All transactions of the open pieces. */
   #all: SegmentRun | undefined;
-  /** Segments that a merged one has replaced. They stay a while, for whoever has listed them. */
+  /** Segments superseded by a merge. Deletion is delayed for readers that already listed them. */
   #replaced: string[] = [];
   #due: string[] = [];
 
@@ -85,7 +85,7 @@ export class RecentSegments {
     const parts = this.#open.slice(-count);
     const run = joinRuns(parts.map((part) => part.run));
     const { name, isNew } = await run.write(this.#store, this.#ensemble);
-    // What somebody else wrote under that name is not known to be whole.
+    // What another writer wrote under that name is not known to be whole.
     if (isNew) this.#replaced.push(...parts.map((part) => part.name));
     this.#open.splice(-count, count, { name, run, level: parts[0]!.level + 1 });
   }

@@ -61,7 +61,7 @@ export class SegmentWriter {
       this.#writing = run;
       let segment = await run.write(this.#store, this.#ensemble);
       if (!segment.isNew && this.#damaged.has(segment.name)) {
-        // If it must stay, the next drill fails, and a new base follows.
+        // If it cannot be deleted, the next restore test fails and triggers a new base backup.
         await this.#store.remove(segment.name).catch(() => undefined);
         segment = await run.write(this.#store, this.#ensemble);
       }

@@ -8,12 +8,12 @@ import type { QuorumPacket, SnapshotTaker } from "../../wire/index.ts";
 import type { Leader, OpenTail, TailReceiver } from "./ensemble-source.ts";
 import { Tail } from "./tail.ts";
 
-/** The limits of the time without a byte after which the leader counts as gone. */
+/** Bounds of the idle timeout, after which the leader is considered unreachable. */
 const SILENCE_MS_MIN = 10_000;
 const SILENCE_MS_MAX = 60_000;
-/** That time in pauses between PINGs. Leaders send two in a tick, so this is 5 ticks. */
+/** The idle timeout in PING intervals. Leaders send two per tick, so this is 5 ticks. */
 const SILENT_PINGS = 10;
-/** The pause is known after so many PINGs. */
+/** PINGs needed to estimate the interval. */
 const PINGS_MIN = 4;
 
 /** Largest field of a packet, in bytes. Members check their own, lower limits. */
@@ -32,7 +32,7 @@ export class HungUpError extends LostLinkError {
 /** The server has not answered at all, as behind a firewall. */
 export class SilenceError extends LostLinkError {
   constructor(timeoutMs: number) {
-    super(`it did not answer within ${timeoutMs / 1000} s`);
+    super(`it did not respond within ${timeoutMs / 1000} s`);
   }
 }
 
@@ -84,7 +84,7 @@ export class TailLink {
       this.close(new LostLinkError(`it sent nothing for ${Math.round(this.#silenceMs / 1000)} s`));
     });
     this.#socket.on("error", (error) => {
-      // Before the answer, the kind of an error tells what the archiver lacks.
+      // Before the response, the kind of an error tells what the archiver lacks.
       this.#reason ??= this.#isOpen ? new LostLinkError(error.message, { cause: error }) : error;
     });
     const closed = (): void => {
@@ -97,7 +97,7 @@ export class TailLink {
   }
 
   /**
-   * Waits for the answer of the server.
+   * Waits for the response of the server.
    *
    * @throws the reason why the connection has ended; SilenceError after `timeoutMs`.
    */
@@ -124,7 +124,7 @@ export class TailLink {
     this.#socket.destroy();
   }
 
-  /** An archiver does not know the tick. But it should give up a leader when the others do. */
+  /** Estimates the tick from PINGs, so that the archiver times out when the followers do. */
   #notePing(): void {
     const times = (this.#pingsMs = [...this.#pingsMs, performance.now()].slice(-PINGS_MIN));
     if (times.length < PINGS_MIN) return;
@@ -136,7 +136,7 @@ export class TailLink {
 
   #asked(): TailReceiver {
     if (this.#receiver !== undefined) return this.#receiver;
-    throw new WireError("bad-value", "The leader sends data that nobody asked for");
+    throw new WireError("bad-value", "The leader sent unsolicited data");
   }
 
   #receive(stream: PacketStream, chunk: Buffer): void {

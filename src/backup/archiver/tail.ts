@@ -25,7 +25,7 @@ import {
 export type TailStart =
   /** It sends what follows the archive's last transaction. */
   | "continues"
-  /** It sends all data, because its log does not reach back that far. */
+  /** It sends a snapshot, because its log does not reach back that far. */
   | "snapshot"
   /** Its history ends before the archive's does. */
   | "behind";
@@ -44,7 +44,7 @@ export interface TailHandlers {
   reached(zxid: bigint): void;
 }
 
-/** Makes no leader count this server: it has never entered an epoch. */
+/** Keeps leaders from counting the archiver towards a quorum. */
 const NO_EPOCH = -1;
 /** Limit of an unconfirmed catch-up. The rest is dropped, and the next connection fetches it. */
 const EARLY_BYTES_MAX = 48 * 1024 * 1024;
@@ -80,12 +80,12 @@ export class Tail {
     this.#handlers.send({ type: PacketType.observerInfo, zxid: 0n, data: writer.takeCopy() });
   }
 
-  /** Asks for the transactions after `lastZxid`, or for all data if it is null. */
+  /** Asks for the transactions after `lastZxid`, or for a snapshot if it is null. */
   follow(lastZxid: bigint | null): void {
     this.#newestZxid = lastZxid ?? 0n;
     const data = Buffer.alloc(4);
     data.writeInt32BE(NO_EPOCH);
-    // Leaders answer the start of an epoch that they do not know with all data.
+    // Leaders answer the start of an epoch that they do not know with a snapshot.
     const zxid = lastZxid ?? makeZxid(this.#epoch + 1, 0);
     this.#handlers.send({ type: PacketType.ackEpoch, zxid, data });
   }
@@ -134,7 +134,7 @@ export class Tail {
         if (this.#isUpToDate) this.#handlers.reached(this.#newestZxid);
         break;
       case PacketType.refusal:
-        throw new WireError("bad-value", data?.toString("utf8") ?? "it gives no reason");
+        throw new WireError("bad-value", data?.toString("utf8") ?? "no reason given");
       default:
         throw new WireError("bad-value", `Cannot follow the ensemble: packet of type ${type}`);
     }

@@ -1,4 +1,4 @@
-/** What the upkeep of an archive reports. */
+/** What the maintenance of an archive reports. */
 import type { Manifest } from "../archive/manifest-format.ts";
 
 /** A task of an archiver that can fail. */

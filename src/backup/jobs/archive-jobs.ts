@@ -1,4 +1,4 @@
-/** The jobs that `runApart()` can give to a thread. Orders and results are plain data. */
+/** The jobs that `runApart()` runs in a worker thread. Inputs and results are plain data. */
 import { formatSubtree } from "../../subtree/index.ts";
 import { isUnavailable } from "../archive/store-failures.ts";
 import { BackupError, type BackupErrorCode } from "../backup-error.ts";
@@ -11,7 +11,7 @@ import { drill, type DrillOptions, type Drilled } from "../upkeep/drill.ts";
 
 interface Jobs {
   drill: { order: DrillOptions; result: Drilled };
-  /** Gives the lines of a file: the copy of a node's buffer would take its whole slab along. */
+  /** Returns text lines, because cloning a znode's buffer would copy its whole slab. */
   export: { order: { readonly path: string; readonly target: WantedMoment }; result: string[] };
   deletions: {
     order: { readonly path: string; readonly withinMs: number };

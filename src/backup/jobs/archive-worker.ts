@@ -1,4 +1,4 @@
-/** The thread of `runApart()`: carries out one job, and posts the outcome. */
+/** The thread of `runApart()`: executes one job, and posts the outcome. */
 import { parentPort, workerData } from "node:worker_threads";
 import { carryOut, type Job, type JobName } from "./archive-jobs.ts";
 

@@ -1,18 +1,18 @@
-/** Decides how an archiver gets its new bases: by drills, or from the ensemble. */
+/** Decides how an archiver gets its new base backups: by restore tests, or from the ensemble. */
 import { createBase } from "../archiver/archiver.ts";
 import type { ArchiverOptions } from "../archiver/join-history.ts";
 import type { StoreKeys } from "../stores/open-store.ts";
 import type { UpkeepOptions } from "../upkeep/upkeep.ts";
 import { drillApart } from "./drill-apart.ts";
 
-/** A drill is stopped after this time, and a base from the ensemble takes its place. */
+/** Restore test timeout. A base backup from the ensemble is then taken instead. */
 const DRILL_MS_MAX = 3_600_000;
 
 export interface UpkeepOrder extends Pick<UpkeepOptions, "schedule" | "baseAfter" | "retention"> {
-  /** The location of the archive, which a drill opens for itself. */
+  /** The location of the archive, which a restore test opens for itself. */
   readonly archive: string;
   readonly keys: Required<StoreKeys>;
-  /** A second way to the ensemble, for bases that are taken while the archiver follows it. */
+  /** A second source, for base backups taken while the archiver is streaming. */
   readonly source: ArchiverOptions["source"];
 }
 

@@ -1,6 +1,6 @@
 /**
- * Reads an archive in a thread of its own. That may take minutes and the memory for all data, and
- * neither an archiver nor a console may stop for that long.
+ * Reads an archive in a worker thread. This can take minutes and enough memory for the whole tree,
+ * and must not block the archiver or the console.
  */
 import path from "node:path";
 import { Worker } from "node:worker_threads";
@@ -20,7 +20,7 @@ export async function runApart<Name extends JobName>(
   const worker = new Worker(WORKER, { workerData: { name, order } satisfies Job<Name> });
   const { promise, resolve, reject } = Promise.withResolvers<JobOutcome<Name>>();
   const stop = (): void => {
-    reject(signal.reason ?? new BackupError("refused", "The archive's reader has ended early"));
+    reject(signal.reason ?? new BackupError("refused", "The archive worker exited unexpectedly"));
   };
   signal.addEventListener("abort", stop);
   worker.once("message", resolve);

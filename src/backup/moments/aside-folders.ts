@@ -1,5 +1,5 @@
 /**
- * The folders with the data that a restore has replaced: `before-restore-<time>/version-2` in a
+ * The directories with the data that a restore has replaced: `before-restore-<time>/version-2` in a
  * server's `dataDir`, and in its `dataLogDir`. A note in the first one says where the logs are.
  */
 import path from "node:path";
@@ -9,7 +9,7 @@ import { pathExists, readTextIfExists } from "../../system/files/index.ts";
 const PREFIX = "before-restore-";
 
 export interface AsideNote {
-  /** The folder of the same name in the `dataLogDir`. */
+  /** The directory of the same name in the `dataLogDir`. */
   readonly logDir: string;
   /** Zxid in the name of the newest log; null if the server had none. */
   readonly lastLogZxid: bigint | null;
@@ -28,7 +28,7 @@ export function freeAsideName(folders: readonly string[], nowMs: number): string
   }
 }
 
-/** Returns the note in a folder; null if it has none that can be decoded. @throws FileError */
+/** Returns the note in a directory; null if it has none that can be decoded. @throws FileError */
 export function readAsideNote(folder: string): AsideNote | null {
   const text = readTextIfExists(path.join(folder, ASIDE_NOTE_NAME));
   try {

@@ -1,4 +1,4 @@
-/** Tells a moment that an archiver is about to write from one that the archive will never have. */
+/** Waits for a recovery target that a running archiver is about to reach. */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Clock } from "../../base/index.ts";
 import { openArchive } from "../archive/open-archive.ts";
@@ -7,7 +7,7 @@ import { BackupError } from "../backup-error.ts";
 import type { WantedMoment } from "../names/wanted-moment.ts";
 import type { ArchiveStore } from "../stores/store.ts";
 
-/** The ms that a running archiver needs to write a transaction, and to note a quiet time. */
+/** Time for a running archiver to store a transaction, and to record an idle period, in ms. */
 const TRANSACTION_MS = 10_000;
 const QUIET_MS = 150_000;
 const RETRY_MS = 2000;
@@ -22,7 +22,7 @@ export async function awaitMoment<Result>(
   const untilMs =
     target.kind === "time" ? target.timeMs + QUIET_MS : clock.wallMs() + TRANSACTION_MS;
   for (;;) {
-    // Before the read, so that what comes during it leads to another try.
+    // Checked before the read, so that data arriving during the read triggers a retry.
     const mayCome = clock.wallMs() < untilMs && (await isBeyondEnd(store, ensemble, target));
     try {
       return await read();
@@ -45,7 +45,7 @@ async function isBeyondEnd(
   return target.timeMs >= (findKnownMoments(archive).at(-1)?.timeMs ?? 0);
 }
 
-/** Whether another try would fail in the same way. */
+/** Whether a retry would fail in the same way. */
 export function isLasting(error: unknown): error is BackupError {
   const codes = ["usage", "not-found", "damaged", "gap", "ambiguous"];
   return error instanceof BackupError && codes.includes(error.code);

@@ -1,6 +1,6 @@
 /**
- * Replays a server's logs over one of its snapshots, up to a moment, and reports what it finds. A
- * server writes a snapshot while its tree changes, so the first moments after it are not exact.
+ * Replays a server's logs over one of its snapshots, up to a recovery target. Snapshots are fuzzy,
+ * so the first recovery points after one are inconsistent.
  */
 import { isNextZxid, readSnapshotFile, type SnapshotDigest } from "../../storage/index.ts";
 import { DIGEST_VERSION, type DataTree } from "../../tree/index.ts";
@@ -13,7 +13,7 @@ import { walkLogs, type LoggedTxn, type ServerFile, type ServerFiles } from "./s
 export interface Bound {
   /** No later transaction is applied; null for the end of the logs. */
   readonly upTo: bigint | null;
-  /** The transaction that must follow the moment; null if any may. */
+  /** The transaction that must follow the recovery point; null if any may. */
   readonly next: bigint | null;
 }
 
@@ -31,7 +31,7 @@ export class BoundedRecovery extends MomentRecovery {
   /**
    * @param snapshot null to begin with an empty tree.
    * @param isForced whether to continue after a loss.
-   * @throws WireError when the snapshot is damaged; StorageError.
+   * @throws WireError when the snapshot is corrupt; StorageError.
    */
   static async run(
     files: ServerFiles,
@@ -45,7 +45,7 @@ export class BoundedRecovery extends MomentRecovery {
     const { damage, tornFile } = await walkLogs(files, recovery.zxid, visit);
     recovery.tornFile = tornFile;
     if (damage !== null && !recovery.#isAt(bound)) {
-      recovery.losses.push(`what follows ${formatHex(recovery.zxid)} is missing (${damage})`);
+      recovery.losses.push(`the log after ${formatHex(recovery.zxid)} is missing (${damage})`);
     }
     return recovery;
   }
@@ -59,12 +59,12 @@ export class BoundedRecovery extends MomentRecovery {
     return this.replayedCount === 0 && this.#digest?.zxid === this.zxid;
   }
 
-  /** The transaction at which the tree stops having parts of later ones; null if it has none. */
+  /** The zxid at which the fuzzy snapshot becomes consistent; null if it already is. */
   get settlesAt(): bigint | null {
     return this.zxid < this.#settlesAt ? this.#settlesAt : null;
   }
 
-  /** Whether the tree has the digest that the server computed for the moment. */
+  /** Whether the tree has the digest that the server computed for the recovery point. */
   get isRight(): boolean {
     const digest = this.#digest;
     if (!this.isExactSnapshot || digest?.version !== DIGEST_VERSION || this.zxid === 0n) {
@@ -83,7 +83,7 @@ export class BoundedRecovery extends MomentRecovery {
     this.#settlesAt = digest !== null && digest.zxid >= zxid ? digest.zxid : lastZxidIn(this.tree);
   }
 
-  /** Whether the moment needs nothing more. */
+  /** Whether the replay has reached its bound. */
   #isAt({ upTo, next }: Bound): boolean {
     return this.zxid === upTo && next === null;
   }

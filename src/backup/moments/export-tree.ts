@@ -1,4 +1,4 @@
-/** Takes a subtree out of a history: all its nodes at one moment, with their kinds. */
+/** Takes a subtree out of a history: all its nodes at one recovery point, with their kinds. */
 import { pathAt, placeIn, byPlace, type Subtree, type SubtreeNode } from "../../subtree/index.ts";
 import { NodeKind, ttlOf, type DataTree } from "../../tree/index.ts";
 import { isZooKeeperPath } from "../../wire/index.ts";

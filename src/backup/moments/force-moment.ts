@@ -1,6 +1,6 @@
 /**
- * The way for the worst day: rebuilds a moment from whatever can be read, past holes, damage and
- * wrong digests. The result may be a tree that never was, and its warnings say what it may lack.
+ * Last resort (`--force`): rebuilds a tree from whatever is readable, ignoring gaps, corruption and
+ * digest mismatches. That state may never have existed; the warnings say what may be missing.
  */
 import { formatHex, zxidCounter } from "../../wire/index.ts";
 import { UnusableObject, type ArchiveReader } from "../archive/archive-reader.ts";
@@ -22,7 +22,7 @@ interface Start {
   readonly warnings: string[];
 }
 
-/** Returns null if no base is early enough, or none has anything to save. */
+/** Returns null if no base backup is old enough, or none can be salvaged. */
 export async function forceMoment(
   reader: ArchiveReader,
   target: WantedMoment,
@@ -31,7 +31,7 @@ export async function forceMoment(
   if (start === null) return null;
   const { base, recovery, warnings } = start;
   let wrong: Moment | null = recovery.mismatchCount > 0 ? recovery.moment : null;
-  // A segment that led to a wrong digest can still be read.
+  // A segment that led to a digest mismatch can still be read.
   await reader.forgetDamage();
   for await (const { payload, previous } of readTransactions(reader, recovery.moment.zxid)) {
     const [moment, found] = [recovery.moment, momentOfTxn(payload)];
@@ -46,7 +46,7 @@ export async function forceMoment(
   if (nextZxid === null) warnings.push(...describeEnd(reader, target, moment));
   else if (target.kind !== "time" && warnings.length === 0 && wrong === null) return null;
   if (wrong !== null) {
-    const healed = recovery.mismatchCount === 0 ? ", but it is right at the end" : "";
+    const healed = recovery.mismatchCount === 0 ? ", but matches at the end" : "";
     warnings.push(`The tree's digest differs from the leader's at ${spellMoment(wrong)}${healed}`);
   }
   const causes = [...reader.archive.damage.values()].map(({ error }) => error.message);
@@ -61,7 +61,7 @@ export async function forceMoment(
   };
 }
 
-/** Loads the newest base that is whole. If none is, it saves what it can of the newest. */
+/** Loads the newest intact base backup, or else salvages what it can of the newest. */
 async function loadBest(
   { store, archive }: ArchiveReader,
   target: WantedMoment,
@@ -98,7 +98,7 @@ async function load(store: ArchiveStore, base: Manifest): Promise<Start | null> 
       sink.node(node);
       count += 1;
     },
-  }).catch(saveFrom(() => `${count} of its ${base.nodeCount} nodes were read, and may be wrong`));
+  }).catch(saveFrom(() => `${count} of its ${base.nodeCount} znodes read, possibly corrupt`));
   if (count === 0) return null;
   loading.finish(base.zxid, null);
   const repairs = `${formatHex(base.zxid)} and ${formatHex(base.exactFrom)}`;
@@ -113,6 +113,6 @@ function describeEnd({ archive }: ArchiveReader, target: WantedMoment, moment: M
   const end = findKnownEnd(archive);
   const isThere = target.kind === "zxid" ? target.zxid === moment.zxid : end === moment.zxid;
   if (isThere && (target.kind === "zxid" || target.kind === "latest")) return [];
-  const known = end > moment.zxid ? `: the history went on to ${formatHex(end)} at least` : "";
+  const known = end > moment.zxid ? `: the history reached at least ${formatHex(end)}` : "";
   return [`All changes after ${spellMoment(moment)} are missing${known}`];
 }

@@ -1,6 +1,6 @@
 /**
- * The one replay that leads to a moment, from an archive or from a server's files. A source decides
- * only whether a transaction continues the tree.
+ * Replays transactions up to a recovery target, from an archive or a server's files. The caller
+ * decides only whether a transaction is contiguous with the tree.
  */
 import { TreeRecovery } from "../../tree/index.ts";
 import { formatHex } from "../../wire/index.ts";
@@ -11,9 +11,9 @@ import { isReached, type WantedMoment } from "../names/wanted-moment.ts";
 export class MomentRecovery extends TreeRecovery {
   /** The last transaction in the tree. */
   moment: Moment = { zxid: 0n, timeMs: 0 };
-  /** Whether the time of the moment comes from a logged transaction. */
+  /** Whether the time of the recovery point comes from a logged transaction. */
   isLeaderTime = false;
-  /** Zxid of the first transaction after the moment; null if none was read. */
+  /** Zxid of the first transaction after the recovery point; null if none was read. */
   nextZxid: bigint | null = null;
 
   /** Applies a transaction, unless it is after the target. Returns whether it did. */

@@ -1,6 +1,6 @@
 /**
- * Decides which moment a target means, and from which base it is rebuilt. A moment is given only
- * where the archive proves it. That nothing later was found proves nothing.
+ * Resolves a recovery target to a recovery point and a base backup. The archive must prove the
+ * result: the mere absence of later transactions is no proof.
  */
 import { formatHex } from "../../wire/index.ts";
 import type { Archive } from "../archive/archive.ts";
@@ -23,15 +23,15 @@ import { refuseAround } from "./refuse-moment.ts";
 
 export interface RestorePlan {
   readonly base: Manifest;
-  /** The target; as a zxid if the names of the objects tell it. */
+  /** The target, resolved to a zxid if the object names allow it. */
   readonly target: WantedMoment;
   /** The segments lead from the base to this zxid, and the target is not after it. */
   readonly limit: bigint;
-  /** A transaction that is taken to follow the moment. Only its digest can prove that. */
+  /** A transaction that is taken to follow the recovery point. Only its digest can prove that. */
   readonly unproven?: bigint;
 }
 
-/** @throws BackupError that names the nearest moments, and the damage between them. */
+/** @throws BackupError that names the nearest recovery points, and the corruption between them. */
 export function planRestore(archive: Archive, target: WantedMoment): RestorePlan {
   const ranges = findRanges(archive);
   switch (target.kind) {
@@ -75,7 +75,7 @@ function planTime(archive: Archive, ranges: readonly MomentRange[], timeMs: numb
       return planWithin(archive, ranges, { kind: "time", timeMs }, [last.zxid, next.zxid]);
     }
   }
-  // The time of a moment that commands print stands for that moment.
+  // A timestamp that a command printed for a recovery point selects that point.
   const isEnd = last.timeMs === timeMs;
   const isQuiet = archive.notes.some((note) => note.zxid === last.zxid && timeMs <= note.untilMs);
   if (isEnd || isQuiet) return planZxid(archive, ranges, last.zxid);
@@ -83,10 +83,10 @@ function planTime(archive: Archive, ranges: readonly MomentRange[], timeMs: numb
 }
 
 /**
- * Plans the moment before the transaction `next`, if the names tell which that is. It then does
- * not matter whether `next` can be read.
+ * Plans the recovery point before the transaction `next`, if the object names identify it. It then
+ * does not matter whether `next` can be read.
  *
- * @param last the moment that it must be.
+ * @param last the recovery point that it must be.
  */
 function planLink(
   archive: Archive,
@@ -116,21 +116,21 @@ function planWithin(
   throw refuseAround(archive, ranges, limit, from);
 }
 
-/** Refuses a time that the clocks of the leaders have shown more than once. */
+/** Rejects a time that is ambiguous because a leader's clock stepped back. */
 function refuseTurn(known: readonly Moment[], timeMs: number): void {
   const at = known.findIndex((moment, index) => {
     return moment.timeMs <= timeMs && timeMs < (known[index - 1]?.timeMs ?? -Infinity);
   });
   const [from, to] = [known[at - 1], known[at]];
   if (from === undefined || to === undefined) return;
-  // The last known moment of each stretch of history that has not passed the time.
+  // The last known recovery point of each stretch of history that has not passed the time.
   const choices = known.filter((moment, index) => {
     return moment.timeMs <= timeMs && timeMs < (known[index + 1]?.timeMs ?? Infinity);
   });
   throw new BackupError(
     "ambiguous",
     `The leader's clock went back from ${spellMoment(from)} to ${spellMoment(to)}, so this time ` +
-      `can mean several moments. They are at or after ${choices.map(spellMoment).join(" and ")}. ` +
+      `is ambiguous. The candidates are at or after ${choices.map(spellMoment).join(" and ")}. ` +
       "Choose one with --zxid: 'ensemble backup log' prints the transactions",
   );
 }
@@ -139,6 +139,6 @@ function refuseFork(archive: Archive, timeMs: number): void {
   const fork = findFork(archive);
   if (fork === null || timeMs < Math.min(fork.left.timeMs, fork.right.timeMs)) return;
   const example = `such as ${formatHex(fork.left.zxid)} or ${formatHex(fork.right.zxid)}`;
-  const advice = `Choose a moment with --zxid, ${example}: 'ensemble backup list' prints them`;
+  const advice = `Choose a target with --zxid, ${example}: 'ensemble backup list' prints them`;
   throw new BackupError("ambiguous", `${describeFork(archive, fork)}. ${advice}`);
 }

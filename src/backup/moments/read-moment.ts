@@ -1,4 +1,4 @@
-/** Reads the tree of an archived moment, exactly as it was: with its sessions and their nodes. */
+/** Rebuilds the tree at an archived recovery point, with its sessions and ephemeral znodes. */
 import { ArchiveReader } from "../archive/archive-reader.ts";
 import type { Archive } from "../archive/archive.ts";
 import { describeFork, findFork } from "../archive/find-fork.ts";
@@ -10,7 +10,7 @@ import { planRestore, type RestorePlan } from "./plan-restore.ts";
 import { Replay, type Rebuilt } from "./rebuild-tree.ts";
 import { describeDamage } from "./refuse-moment.ts";
 
-/** @throws BackupError that names the nearest moments which can be read. */
+/** @throws BackupError that names the nearest recovery points which can be read. */
 export async function readMoment(
   store: ArchiveStore,
   ensemble: string,
@@ -38,7 +38,7 @@ async function proveMoment(reader: ArchiveReader, target: WantedMoment): Promise
     const plan = await planOnWhole(reader, target);
     const { base, limit, unproven } = plan;
     if (unproven !== undefined) await proveMoment(reader, { kind: "zxid", zxid: unproven });
-    // A long replay outlives segments that an archiver merges. It goes on where it was.
+    // A long replay outlives segments that an archiver merges. It continues where it was.
     const isOfUse = replay?.base.snapshot.name === base.snapshot.name && !replay.isSpoilt;
     if (replay === undefined || !isOfUse || replay.moment.zxid > limit) {
       // Release this tree first, so that only one is in memory.
@@ -59,7 +59,7 @@ async function proveMoment(reader: ArchiveReader, target: WantedMoment): Promise
   });
 }
 
-/** A refusal needs the whole archive: an older base may stand in, or be the nearest moment. */
+/** Lists the whole archive before failing: an older base backup may work, or be the nearest. */
 async function planOnWhole(reader: ArchiveReader, target: WantedMoment): Promise<RestorePlan> {
   try {
     return planRestore(reader.archive, target);
@@ -75,6 +75,6 @@ function findWarnings(archive: Archive): string[] {
   const damage = describeDamage(archive.damage.values());
   return [
     ...(fork === null ? [] : [describeFork(archive, fork)]),
-    ...(damage.length === 0 ? [] : [...damage, "The moment is whole: it does not depend on that"]),
+    ...(damage.length === 0 ? [] : [...damage, "This recovery point is not affected"]),
   ];
 }

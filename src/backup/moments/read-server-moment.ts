@@ -1,6 +1,6 @@
 /**
- * Reads the tree of a moment from the files of a server, ours or ZooKeeper's. A moment that the
- * files do not prove is refused: a log that is not there never means that nothing more happened.
+ * Rebuilds the tree at a recovery target from Ensemble's or ZooKeeper's data files. Rejects a
+ * target that the files do not prove: a missing log never implies that there were no more writes.
  */
 import { randomBytes } from "node:crypto";
 import { refuseHalfSwitched, refuseStrayFiles, type DiskKeys } from "../../storage/index.ts";
@@ -16,9 +16,9 @@ import { restoredBy } from "./restored-folder.ts";
 import { listServerFiles, type ServerFile, type ServerFiles } from "./server-files.ts";
 import { boundOfTime, type TimeBound } from "./server-time.ts";
 
-/** A moment in the files of a server. */
+/** A recovery point in the files of a server. */
 export interface ServerMoment {
-  /** The server's `dataDir`, or a folder that a restore has set aside. */
+  /** The server's `dataDir`, or a directory that a restore has set aside. */
   readonly source: string;
   /** The server's `dataLogDir`. @default where a restore has put the logs, or `source` */
   readonly logSource?: string | undefined;
@@ -35,7 +35,7 @@ export interface ServerTree extends Moment {
   readonly warnings: readonly string[];
 }
 
-/** A search for a moment. */
+/** A search for a recovery point. */
 interface Search {
   readonly source: string;
   readonly files: ServerFiles;
@@ -50,22 +50,22 @@ interface Fault {
   readonly code: "gap" | "damaged";
   readonly clause: string;
   readonly hint?: string;
-  /** Whether an older snapshot may lead to the moment. */
+  /** Whether an older snapshot may lead to the recovery point. */
   readonly isOfSnapshot?: boolean;
 }
 
 interface Attempt {
   readonly recovery: BoundedRecovery;
   readonly faults: readonly Fault[];
-  /** The damaged snapshots that were passed over, each with a sentence about it. */
+  /** The corrupt snapshots that were skipped, each with a sentence about it. */
   readonly skipped: ReadonlyMap<ServerFile, string>;
 }
 
 const LOG_HINT =
-  "If the server has a dataLogDir, name it with --data-log-dir. " +
-  "If the snapshot alone is meant, add --snapshot-only";
+  "If the server has a dataLogDir, pass it with --data-log-dir. " +
+  "To use only the snapshot, add --snapshot-only";
 
-/** A wrong digest that so many snapshots lead to is not their fault. */
+/** If this many snapshots lead to a digest mismatch, the snapshots are not the cause. */
 const WRONG_DIGESTS_MAX = 2;
 
 /** @throws BackupError, FileError or StorageError */
@@ -97,7 +97,7 @@ export async function readServerMoment(moment: ServerMoment): Promise<ServerTree
   const timeMs = recovery.isLeaderTime ? recovery.moment.timeMs : lastTimeIn(tree);
   if (!recovery.isLeaderTime && (await restoredBy(files, recovery)) !== "this-version") {
     const unknown = `No log has the time of ${formatHex(zxid)}`;
-    warnings.push(`${unknown}: the time shown is that of the last change to a node's data`);
+    warnings.push(`${unknown}: the time shown is that of the last znode data change`);
   }
   const snapshots = files.snapshots.filter(
     (each) => each.zxid > recovery.snapshotZxid && !skipped.has(each),
@@ -118,7 +118,7 @@ async function boundOf(target: WantedMoment, files: ServerFiles): Promise<TimeBo
   }
 }
 
-/** Tries the snapshots until one leads to the moment; else returns the most telling failure. */
+/** Tries snapshots until one reaches the target; else returns the most informative failure. */
 async function findExact(search: Search): Promise<Attempt | null> {
   let failed: Attempt | null = null;
   let wrongCount = 0;
@@ -133,7 +133,7 @@ async function findExact(search: Search): Promise<Attempt | null> {
   return failed;
 }
 
-/** Takes all that can be read, from the newest snapshot that can. */
+/** Recovers as much as possible, from the newest readable snapshot. */
 async function salvage(search: Search): Promise<Attempt | null> {
   for await (const attempt of attempts(search, true)) return attempt;
   const { files, bound } = search;
@@ -157,7 +157,7 @@ async function* attempts(search: Search, isForced: boolean): AsyncGenerator<Atte
       recovery = await BoundedRecovery.run(files, snapshot, bound, isForced);
     } catch (error) {
       if (!(error instanceof WireError)) throw error;
-      const warning = `'${snapshot.file}' is damaged, and an older one was used: ${error.message}`;
+      const warning = `'${snapshot.file}' is corrupt, so an older one was used: ${error.message}`;
       skipped.set(snapshot, warning);
       continue;
     }
@@ -177,15 +177,15 @@ async function evaluate(
   const { files, bound, hasAllLogs } = search;
   const { zxid, nextZxid, settlesAt } = recovery;
   const at = formatHex(zxid);
-  const hint = `The moment before that is --zxid ${at}`;
+  const hint = `To stop before the gap, use --zxid ${at}`;
   const faults = recovery.losses.map((clause): Fault => ({ code: "gap", clause, hint }));
   faults.push(...(await evaluateEnd(search, recovery)));
   if (bound.doubt !== null) {
-    faults.push({ code: "gap", clause: bound.doubt, hint: `That moment is --zxid ${at}` });
+    faults.push({ code: "gap", clause: bound.doubt, hint: `To stop there, use --zxid ${at}` });
   }
   if (settlesAt !== null) {
     const clause =
-      `the snapshot was written while the tree changed, and is exact only with the ` +
+      `the snapshot is fuzzy (taken during writes), and is consistent only with the ` +
       `transactions up to ${formatHex(settlesAt)}, not at ${at}`;
     faults.push({ code: "gap", clause, isOfSnapshot: bound.upTo !== null || hasAllLogs });
   }
@@ -211,13 +211,13 @@ async function evaluateEnd(search: Search, recovery: BoundedRecovery): Promise<F
   if (bound.upTo === null && newest !== undefined && zxid < newest.zxid && losses.length === 0) {
     const end = formatHex(zxid);
     const clause = `'${newest.file}' cannot be used, and the logs end earlier, at ${end}`;
-    return [{ code: "damaged", clause, hint: `That moment is --zxid ${formatHex(zxid)}` }];
+    return [{ code: "damaged", clause, hint: `To stop there, use --zxid ${formatHex(zxid)}` }];
   }
   if (hasAllLogs || isSnapshotOnly) return [];
   const folder = files.logHome.path;
   if (files.logs.length === 0) {
     if ((await restoredBy(files, recovery)) !== null) return [];
-    const clause = `'${folder}' has no transaction log, so what followed the snapshot is unknown`;
+    const clause = `'${folder}' has no transaction log, so writes after the snapshot are unknown`;
     return [{ code: "gap", clause, hint: LOG_HINT }];
   }
   if (bound.upTo !== null || isLeaderTime || losses.length > 0) return [];
@@ -226,7 +226,9 @@ async function evaluateEnd(search: Search, recovery: BoundedRecovery): Promise<F
 }
 
 function refusal(source: string, { code, clause, hint }: Fault): BackupError {
-  const advice = [hint, "--force takes what there is"].filter((text) => text !== undefined);
+  const advice = [hint, "Use --force to salvage what is readable"].filter(
+    (text) => text !== undefined,
+  );
   const message = `Cannot use the files in '${source}': ${clause}. ${advice.join(". ")}`;
   return new BackupError(code, message);
 }
@@ -242,10 +244,10 @@ async function noSnapshot(search: Search): Promise<BackupError> {
   if (usableSnapshots(search).length > 0) {
     return refusal(source, {
       code: "damaged",
-      clause: "each snapshot up to the moment is damaged",
+      clause: "every snapshot up to the recovery target is corrupt",
     });
   }
-  const begin = `lead only to moments some time after ${formatHex(oldest.zxid)}`;
+  const begin = `only cover recovery targets some time after ${formatHex(oldest.zxid)}`;
   return new BackupError("not-found", `The files in '${source}' ${begin}`);
 }
 
@@ -255,6 +257,6 @@ function refuseLogged({ source, files, bound }: Search, zxid: bigint): void {
   throw new BackupError(
     "usage",
     `The logs of '${source}' continue after its snapshots, up to ${formatHex(zxid)}: ` +
-      "leave out --snapshot-only, or choose a moment with --zxid",
+      "omit --snapshot-only, or choose a recovery target with --zxid",
   );
 }

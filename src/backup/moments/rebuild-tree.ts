@@ -1,6 +1,6 @@
 /**
- * Rebuilds a tree from a base and the segments after it. After each transaction the tree must have
- * the digest that the leader computed, so nothing damaged or missing goes unnoticed.
+ * Rebuilds a tree from a base backup and the segments after it. After each transaction the tree
+ * must have the digest that the leader computed, so nothing corrupt or missing goes unnoticed.
  */
 import { randomBytes } from "node:crypto";
 import { setHashSecret, type DataTree } from "../../tree/index.ts";
@@ -19,7 +19,7 @@ import { damagedObject, type ArchiveStore } from "../stores/store.ts";
 import { MomentRecovery } from "./moment-recovery.ts";
 import type { RestorePlan } from "./plan-restore.ts";
 
-/** The tree of a moment. */
+/** The tree of a recovery point. */
 export interface Rebuilt extends Moment {
   readonly tree: DataTree;
   readonly base: Manifest;
@@ -27,18 +27,18 @@ export interface Rebuilt extends Moment {
   readonly isLeaderTime: boolean;
   /** False if it was forced, and may lack something. */
   readonly isWhole: boolean;
-  /** What the user must know although the moment was read. */
+  /** Warnings to show even though the rebuild succeeded. */
   readonly warnings: readonly string[];
 }
 
-/** Returns a recovery for a base. Its tree has a secret of its own against collisions. */
+/** Returns a recovery for a base backup, with a fresh secret against hash collisions. */
 export function newRecovery(base: Manifest): MomentRecovery {
   setHashSecret(randomBytes(8));
   const { isLeaderTime } = base;
   return Object.assign(new MomentRecovery(), { moment: momentOfBase(base), isLeaderTime });
 }
 
-/** A tree on its way through a history. */
+/** A replay in progress. */
 export class Replay {
   readonly base: Manifest;
   /** The segments that it has read. */
@@ -74,7 +74,7 @@ export class Replay {
     return this.recovery.moment;
   }
 
-  /** Whether a transaction has led to a wrong digest. The tree is then of no use. */
+  /** Whether a transaction has led to a digest mismatch. The tree is then of no use. */
   get isSpoilt(): boolean {
     return this.recovery.mismatchCount > 0;
   }
@@ -82,7 +82,7 @@ export class Replay {
   /**
    * Applies the transactions up to the target.
    *
-   * @throws UnusableObject; unless the tree is spoilt, another call can go on.
+   * @throws UnusableObject; unless `isSpoilt`, another call can resume.
    */
   async advance(
     archive: Archive,
@@ -107,7 +107,7 @@ export class Replay {
       const { zxid } = moment;
       if (zxid === this.moment.zxid) this.#meet(segment, moment, target);
       if (zxid > this.moment.zxid) {
-        // The start of an epoch is a moment, but no transaction.
+        // The start of an epoch is a recovery point, but no transaction.
         if (previous !== this.moment.zxid && zxidCounter(this.moment.zxid) !== 0) {
           throw this.#foreign(segment);
         }
@@ -125,25 +125,21 @@ export class Replay {
       throw this.#foreign(segment);
     if (!isReached(target, { exactFrom: moment.zxid, timeMs: moment.timeMs })) {
       const { name } = this.base.snapshot;
-      const error = damagedObject(
-        this.#store,
-        name,
-        "it is of a later time than its manifest says",
-      );
+      const error = damagedObject(this.#store, name, "it is newer than its manifest states");
       throw new UnusableObject({ name, zxid: moment.zxid, error });
     }
     this.recovery.date(moment);
   }
 
   #foreign({ name, last }: Segment): UnusableObject {
-    const reason = `it is of another history than ${formatHex(this.moment.zxid)}`;
+    const reason = `it belongs to a different history than ${formatHex(this.moment.zxid)}`;
     const error = damagedObject(this.#store, name, reason);
     return new UnusableObject({ name, zxid: last.zxid, error });
   }
 
   #wrongDigest({ name }: Segment, zxid: bigint): UnusableObject {
     const hex = formatHex(zxid);
-    const advice = `--before ${hex} gives the moment before it`;
+    const advice = `Use --before ${hex} to stop before it`;
     const reason = `wrong digest after transaction ${hex}. ${advice}`;
     return new UnusableObject({ name, zxid, error: damagedObject(this.#store, name, reason) });
   }

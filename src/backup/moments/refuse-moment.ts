@@ -1,4 +1,4 @@
-/** Tells why a moment cannot be restored, and which moments near it can. */
+/** Explains why a target cannot be restored, and names the nearest recovery points. */
 import { formatHex } from "../../wire/index.ts";
 import type { Archive, Damage } from "../archive/archive.ts";
 import { isLocked } from "../archive/log-content.ts";
@@ -11,18 +11,18 @@ import {
 import { BackupError } from "../backup-error.ts";
 import { spellMoment, type Moment } from "../names/moment.ts";
 
-/** Damaged objects that a message names. `verify` names all. */
+/** Corrupt objects that a message names. `verify` names all. */
 const NAMED_MAX = 3;
 
 const REPAIR =
   "If the ensemble still has its data, restart its archiver to fetch recent segments again, " +
   "or take a new backup";
-/** Names the commands, because a drill has no such option. */
-const FORCE = "With --force, a restore or an export goes past that, and says what may be missing";
+/** Names the commands, because a restore test has no such option. */
+const FORCE = "With --force, a restore or export continues anyway and reports what may be missing";
 
 /**
- * Returns the error for a moment that needs all from `from` to `zxid`, which no range has.
- * It is that of a missing key if one is the cause.
+ * Returns the error for a target that needs the transactions `from` to `zxid`, which no range
+ * covers. A missing key takes precedence as the cause.
  */
 export function refuseAround(
   archive: Archive,
@@ -55,30 +55,30 @@ export function refuseAround(
   return new BackupError(code, lines.join("\n"));
 }
 
-/** Returns a line for each of the first few damaged objects. */
+/** Returns a line for each of the first few corrupt objects. */
 export function describeDamage(damage: Iterable<Damage>): string[] {
   const lines = [...damage].map(({ error }) => error.message);
   const more = lines.length - NAMED_MAX;
   if (more <= 0) return lines;
-  const rest = `${more} more objects cannot be used: 'ensemble backup verify' names all`;
+  const rest = `${more} more objects cannot be used: 'ensemble backup verify' lists them`;
   return [...lines.slice(0, NAMED_MAX), rest];
 }
 
 function describeNearest(archive: Archive, before?: Moment, after?: Moment): string {
   if (before !== undefined && after !== undefined) {
     const ends = `${spellMoment(before)} and ${spellMoment(after)}`;
-    return `The archive has no moment between ${ends}: choose one of these two with --zxid`;
+    return `The archive has no recovery point between ${ends}: choose either with --zxid`;
   }
-  if (after !== undefined) return `The archive begins at ${spellMoment(after)}, after this moment`;
-  if (before === undefined) return `The archive has no usable base of '${archive.ensemble}'`;
-  const choice = `give --zxid ${formatHex(before.zxid)}`;
+  if (after !== undefined) return `The archive begins at ${spellMoment(after)}, after the target`;
+  if (before === undefined) return `The archive has no usable base backup of '${archive.ensemble}'`;
+  const choice = `use --zxid ${formatHex(before.zxid)}`;
   const end = findKnownEnd(archive);
   if (end > before.zxid) {
-    const lost = `the history went on to ${formatHex(end)} at least`;
-    const advice = `To restore the earlier moment, ${choice}`;
-    return `The archive leads only to ${spellMoment(before)}, but ${lost}. ${advice}`;
+    const lost = `the history reached at least ${formatHex(end)}`;
+    const advice = `To restore to the earlier point, ${choice}`;
+    return `The archive is restorable only up to ${spellMoment(before)}, but ${lost}. ${advice}`;
   }
   const quietMs = archive.notes.reduce((ms, { untilMs }) => Math.max(ms, untilMs), before.timeMs);
-  const unknown = `it cannot tell what happened after ${new Date(quietMs).toISOString()}`;
-  return `The archive ends at ${spellMoment(before)}, and ${unknown}. For that moment, ${choice}`;
+  const unknown = `has no information after ${new Date(quietMs).toISOString()}`;
+  return `The archive ends at ${spellMoment(before)}, and ${unknown}. To restore that, ${choice}`;
 }

@@ -1,16 +1,16 @@
-/** Recognises the data folder that a restore wrote, as long as no server has served from it. */
+/** Recognises the data directory that a restore wrote, as long as no server has served from it. */
 import path from "node:path";
 import { isDamage, readEpochs, type Folder } from "../../storage/index.ts";
 import { MARK_PATH, formatHex, zxidEpoch } from "../../wire/index.ts";
 import type { BoundedRecovery } from "./bounded-recovery.ts";
 import type { ServerFiles } from "./server-files.ts";
 
-/** The file in which a restore into a server's folders notes what it knew. */
+/** The file in which a restore into a server's directories notes what it knew. */
 export const RESTORED_NOTE_NAME = "restored.json";
 
 const NOTE_BYTES_MAX = 16 * 1024;
 
-/** Restores of 0.1.0 left no mark, and skipped at least so many epochs. */
+/** Restores of 0.1.0 left no mark, and skipped at least this many epochs. */
 const UNMARKED_EPOCH_MIN = 1000;
 
 export interface RestoredNote {
@@ -21,9 +21,9 @@ export interface RestoredNote {
   readonly acceptedEpoch: number;
   /** What the user asked for. */
   readonly request: string;
-  /** The moment, as `momentKey` gives it. */
+  /** The recovery point, as `momentKey` gives it. */
   readonly moment: string;
-  /** Name of the folder with the former data; null if there was none. */
+  /** Name of the directory with the former data; null if there was none. */
   readonly aside: string | null;
 }
 
@@ -31,7 +31,7 @@ export function momentKey({ zxid, timeMs }: { zxid: bigint; timeMs: number }): s
   return `${formatHex(zxid)} ${timeMs}`;
 }
 
-/** Returns the note in a `version-2` folder; null if it has none, or a server has served since. */
+/** Returns the restore record in `version-2`; null if it has none, or a server has served since. */
 export async function readRestoredNote(home: Folder): Promise<RestoredNote | null> {
   const text = await home.readText(RESTORED_NOTE_NAME, NOTE_BYTES_MAX);
   if (text === null) return null;
@@ -46,9 +46,9 @@ export async function readRestoredNote(home: Folder): Promise<RestoredNote | nul
 }
 
 /**
- * Tells whether a snapshot is all the data because a restore wrote it. A server that starts from it
- * enters a later epoch. ZooKeeper's standalone server has none, but writes the snapshot again, with
- * no digest.
+ * Detects a snapshot that needs no log because a restore just wrote it. A server that starts from
+ * it enters a later epoch. A standalone ZooKeeper has no epochs, but rewrites the snapshot without
+ * a digest.
  */
 export async function restoredBy(
   { home, snapshots }: ServerFiles,

@@ -1,4 +1,4 @@
-/** Lists the files of a server, ours or ZooKeeper's, and reads its logs past damage. */
+/** Lists the files of a server, ours or ZooKeeper's, and reads its logs past corruption. */
 import { stat } from "node:fs/promises";
 import { errnoOf } from "../../base/index.ts";
 import {
@@ -24,7 +24,7 @@ export interface ServerFile {
 }
 
 export interface ServerFiles {
-  /** The `version-2` folders of `dataDir` and `dataLogDir`. */
+  /** The `version-2` directories of `dataDir` and `dataLogDir`. */
   readonly home: Folder;
   readonly logHome: Folder;
   /** Oldest first. */
@@ -47,7 +47,7 @@ export interface LogsEnd {
   readonly tornFile: string | null;
 }
 
-/** Returns whether a folder has the files of a server. */
+/** Returns whether a directory has the files of a server. */
 export async function isServerFolder(folder: string): Promise<boolean> {
   try {
     return (await stat(await homeOf(folder))).isDirectory();
@@ -57,7 +57,7 @@ export async function isServerFolder(folder: string): Promise<boolean> {
   }
 }
 
-/** @throws StorageError when a folder cannot be listed. */
+/** @throws StorageError when a directory cannot be listed. */
 export async function listServerFiles(
   dataDir: string,
   dataLogDir: string,
@@ -69,7 +69,7 @@ export async function listServerFiles(
     parse(await folder.names()).map(({ name, zxid }) => ({ file: folder.fileOf(name), zxid }));
   if (!(await nodeFiles.exists(logHome.path))) {
     const expected = "expected the server's dataLogDir as --data-log-dir";
-    throw new BackupError("not-found", `There is no folder '${logHome.path}': ${expected}`);
+    throw new BackupError("not-found", `No such directory '${logHome.path}': ${expected}`);
   }
   const snapshots = await list(home, parseSnapshotNames);
   return { home, logHome, snapshots, logs: await list(logHome, parseLogNames) };
@@ -79,7 +79,7 @@ export async function listServerFiles(
  * Visits the transactions whose checksum is right, in order, until `visit` returns false. It begins
  * with the log that has `from`, so the first ones may be older.
  *
- * @throws StorageError for any failure but damage.
+ * @throws StorageError for any failure but corruption.
  */
 export async function walkLogs(
   { logs, logHome: { keys } }: ServerFiles,
@@ -108,7 +108,7 @@ export async function walkLogs(
       tornFile = torn === null ? null : file;
     } catch (error) {
       noteDamage(error);
-      const unreadable = `'${file}' is damaged`;
+      const unreadable = `'${file}' is corrupt`;
       // Records after one with a wrong checksum can still be found.
       await inspectLogFile(file, keys, ({ payload, offset, isProven }) => {
         if (isProven) take(payload);

@@ -5,7 +5,7 @@ import type { Bound } from "./bounded-recovery.ts";
 import { walkLogs, type ServerFiles } from "./server-files.ts";
 
 export interface TimeBound extends Bound {
-  /** Why the moment may be earlier than the time, as a clause; null if it is proven. */
+  /** Why the recovery point may be earlier than the time, as a clause; null if it is proven. */
   readonly doubt: string | null;
 }
 
@@ -31,13 +31,13 @@ export async function boundOfTime(files: ServerFiles, wantedMs: number): Promise
   const logs = `The logs in '${files.logHome.path}'`;
   if (last === null) {
     const begin = later === null ? "have no transaction" : `begin at ${spellMoment(later)}`;
-    throw new BackupError("not-found", `${logs} do not have this time: they ${begin}`);
+    throw new BackupError("not-found", `${logs} do not cover this time: they ${begin}`);
   }
   if (later !== null && later.zxid < last.zxid) {
     const first = beforeLater === null ? `before ${spellMoment(later)}` : spellMoment(beforeLater);
     throw new BackupError(
       "not-found",
-      `${logs} have this time more than once, because a clock went back: first ${first}, ` +
+      `${logs} contain this time more than once, because a clock went back: first ${first}, ` +
         `last ${spellMoment(last)}. Choose one with --zxid or --before`,
     );
   }

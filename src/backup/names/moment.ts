@@ -1,4 +1,4 @@
-/** A place in a history: the state after one transaction. */
+/** A recovery point: the state after one transaction. */
 import { formatHex } from "../../wire/index.ts";
 
 export interface Moment {
@@ -15,7 +15,7 @@ export function spellMoment({ zxid, timeMs }: Moment): string {
   return `${formatHex(zxid)} (${new Date(timeMs).toISOString()})`;
 }
 
-/** Clocks of different machines may differ by so much. */
+/** Tolerated clock skew between machines. */
 const SKEW_MS = 5 * 60_000;
 
 /** True if a stored time can only come from a wrong clock, and so counts as unknown. */

@@ -1,19 +1,19 @@
 /**
- * The names of the objects in an archive. Each history has a folder of its own:
+ * The names of the objects in an archive. Each history has a directory of its own:
  *
- *     <history>/history.json                 who has begun it
- *     <history>/base/<moment>/               a base, begun at that time:
+ *     <history>/history.json                 the servers that started it
+ *     <history>/base/<point>/                a base backup, begun at that time:
  *         snapshot.<zxid>.zst                    all data: ZooKeeper's snapshot, compressed
  *         log.<zxid>.zst                         the transactions that make the snapshot exact
  *         manifest.json                          written last: without it there is no base
  *     <history>/log/<first>_<last>_<previous zxid>_<bytes>.zst
  *                                            a segment: ZooKeeper's log, compressed
- *     <history>/seen/<moment>_<time>.json    an archiver had this, and nothing followed until then
+ *     <history>/seen/<point>_<time>.json     progress record: no later transaction until <time>
  *     <history>/unneeded/<ms>.json           objects that can be removed some time after this one
- *     <history>/verified/<ms>.json           the time at which the last good drill began
- *     <history>/pruned/<zxid>.json           the zxid from which on the log is complete
+ *     <history>/verified/<ms>.json           start time of the last successful restore test
+ *     <history>/pruned/<zxid>.json           the zxid from which the log is complete
  *
- * A moment is `<zxid>-<time>`. Zxids have 16 hexadecimal digits, so names sort as history does. The
+ * A point is `<zxid>-<time>`. Zxids have 16 hexadecimal digits, so names sort as history does. The
  * names of segments tell all that a plan needs: holes, overlaps, and clocks that went back.
  *
  * Format 1 (0.1.0) named a segment `<first>.zst`. Nothing reads its `next.json` and `restored/`.
@@ -29,7 +29,7 @@ export interface Segment {
   readonly previous: bigint;
   /** Length of its content; 0 if it is not known. */
   readonly bytes: number;
-  /** Set for format 1 (0.1.0), whose names tell only the first transaction. */
+  /** Set for format 1 (0.1.0), whose names give only the first transaction. */
   readonly old?: {
     /** False at the start of an epoch: the end of the epoch before may be missing. */
     readonly isLinkProven: boolean;
@@ -38,7 +38,7 @@ export interface Segment {
   };
 }
 
-/** A transaction that an archiver has archived. */
+/** A progress record: the last transaction that an archiver stored. */
 export interface SeenNote extends Moment {
   readonly name: string;
   /** Up to this time of the leader's clock, no transaction followed. */
@@ -49,12 +49,12 @@ const TIME = /^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d\.\d{3})Z$/u;
 const ZXID = /^[0-9a-f]{16}$/u;
 const BASE = /^([^/]+\/base\/([^/]+)\/)(manifest\.json|(?:snapshot|log)\.[0-9a-f]{1,16}\.zst)$/u;
 
-/** Whether a folder at the top of a store can be that of a history. */
+/** Whether a directory at the top of a store can be that of a history. */
 export function isHistoryName(folder: string): boolean {
   return /^[\w.-]+(?:~\d+)?$/u.test(folder);
 }
 
-/** Whether an archiver gives such a name to a folder. */
+/** Whether this is a valid directory name in an archive. */
 export function isFolderName(name: string): boolean {
   const [history = "", ...below] = name.split("/");
   const inner = /^(?:log|seen|restored|unneeded|verified|pruned|base(?:\/[0-9a-f]{16}-[^/]+)?)?$/u;
@@ -91,7 +91,7 @@ export function parseOldSegmentName(name: string): Moment | null {
   return rest.length === 0 ? parseStem(first) : null;
 }
 
-/** Returns the folder of a base, with a slash at its end. */
+/** Returns the directory of a base backup, with a slash at its end. */
 export function baseFolder(ensemble: string, zxid: bigint, beginMs: number): string {
   return `${ensemble}/base/${stem({ zxid, timeMs: beginMs })}/`;
 }
@@ -141,7 +141,7 @@ export function verifiedName(ensemble: string, timeMs: number): string {
   return `${ensemble}/verified/${timeMs}.json`;
 }
 
-/** Returns the time of a good drill, in ms; null for any other object. */
+/** Returns the time of a successful restore test, in ms; null for any other object. */
 export function parseVerifiedName(name: string): number | null {
   const timeMs = /^[^/]+\/verified\/(\d+)\.json$/u.exec(name)?.[1];
   return timeMs === undefined ? null : Number(timeMs);
@@ -151,7 +151,7 @@ export function prunedName(ensemble: string, zxid: bigint): string {
   return `${ensemble}/pruned/${hex(zxid)}.json`;
 }
 
-/** Returns the zxid from which on the log is complete; null for any other object. */
+/** Returns the zxid from which the log is complete; null for any other object. */
 export function parsePrunedName(name: string): bigint | null {
   const zxid = /^[^/]+\/pruned\/([0-9a-f]{16})\.json$/u.exec(name)?.[1];
   return zxid === undefined ? null : BigInt(`0x${zxid}`);
@@ -167,7 +167,7 @@ const PARSERS = [
   parsePrunedName,
 ];
 
-/** Whether an archiver gives such a name to an object. */
+/** Whether this is a valid object name in an archive. */
 export function isObjectName(name: string): boolean {
   return (
     PARSERS.some((parse) => parse(name) !== null) ||
@@ -175,7 +175,7 @@ export function isObjectName(name: string): boolean {
   );
 }
 
-/** Returns the fields of an object's name in a folder of a history; none for any other object. */
+/** Splits an object name in the given subdirectory into fields; empty for any other object. */
 function fieldsOf(name: string, folder: string, ending: string): string[] {
   const [, found, file = "", ...rest] = name.split("/");
   const isThere = found === folder && rest.length === 0 && file.endsWith(ending);

@@ -1,13 +1,12 @@
-/** The moment that a user asks for. */
+/** The recovery target that a user asks for. */
 
-/** The moment to restore. */
 export type WantedMoment = (
   | { readonly kind: "latest" } // The end of the archive.
   | { readonly kind: "zxid"; readonly zxid: bigint } // Right after this transaction.
   | { readonly kind: "before"; readonly zxid: bigint } // Right before this transaction.
   | { readonly kind: "time"; readonly timeMs: number } // The last moment up to this time.
 ) & {
-  /** Whether to go past damage and wrong digests, and to say what may be missing. */
+  /** Whether to ignore corruption and digest mismatches, and report what may be missing. */
   readonly isForced?: boolean;
 };
 

@@ -17,7 +17,7 @@ export interface KnownEpochs {
   readonly acceptedEpoch: number;
 }
 
-/** A moment, and what its source knows of the time after it. */
+/** A recovery point, and the epochs and counters that its source reached afterwards. */
 export interface BranchSource extends KnownEpochs {
   readonly tree: DataTree;
   readonly zxid: bigint;
@@ -25,13 +25,13 @@ export interface BranchSource extends KnownEpochs {
   readonly counters: ReadonlyMap<string, number>;
   /** Null if the source's history has no name. */
   readonly historyId: string | null;
-  /** Whether this undoes a restore: it reads a `before-restore-…` folder to its end. */
+  /** Whether this undoes a restore: it reads a `before-restore-…` directory to its end. */
   readonly isUndo: boolean;
 }
 
 /** The place of the restored data, and what is known of the data that it replaces. */
 export interface BranchTarget extends KnownEpochs {
-  /** `sole-voter` has a list of members, and `unknown` is a new folder. */
+  /** `sole-voter` has a list of members, and `unknown` is a new directory. */
   readonly role: "standalone" | "sole-voter" | "voter" | "observer" | "unknown";
   /** Whether the restore can read the data that it replaces. */
   readonly hasData: boolean;
@@ -53,7 +53,7 @@ export interface BranchStart {
 
 /**
  * In an undo the voter with the newest former data wins, and it may have missed the last sequential
- * nodes of the data that is undone. So many numbers are skipped for them.
+ * nodes of the data that is undone. This many numbers are skipped for them.
  */
 const UNDO_MARGIN = 100_000;
 
@@ -124,12 +124,12 @@ function isOfStandaloneApache({ tree, historyId }: BranchSource): boolean {
   return historyId === null && (tree.getNode(CONFIG_PATH)?.data?.length ?? 0) === 0;
 }
 
-/** Differs between trees. Of one moment, the tree with the higher counters wins an election. */
+/** Differs between trees. For the same recovery point, higher counters win the election. */
 function restoreCounter(key: string, raiseSum: number, raisesKey: string): number {
   return 1 + bitsOf(key, 30) + (raiseSum % 2 ** 22) * 256 + bitsOf(raisesKey, 8);
 }
 
-/** Grows with the moment, then with the counters, because ZooKeeper's voters elect by the zxid. */
+/** Orders by recovery point, then by counters, because ZooKeeper elects the highest zxid. */
 function undoCounter(moment: bigint, raiseSum: number): number {
   const rank = (zxidEpoch(moment) % 64) * 2 ** 17 + (zxidCounter(moment) % 2 ** 17);
   return rank * 512 + (raiseSum === 0 ? 1 : 2 + (raiseSum % 509));

@@ -1,6 +1,6 @@
 /**
- * Gets the data that `offer-restored.ts` offers, whole or not at all. A member may serve meanwhile,
- * so this leaves room on its disk. `fetch()` is not used because it costs a process some 40 MB.
+ * Downloads the data that `offer-restored.ts` serves, all or nothing. The member may be serving, so
+ * this leaves free space on its disk. It avoids `fetch()`, which costs a process about 40 MB.
  */
 import { createHash } from "node:crypto";
 import { mkdir, rm } from "node:fs/promises";
@@ -13,7 +13,7 @@ import { readStream } from "../../system/index.ts";
 import { BackupError } from "../backup-error.ts";
 import type { Offer, OfferedFile } from "./offer-restored.ts";
 
-/** Milliseconds without a byte after which the other end counts as gone. */
+/** Idle timeout, in ms. */
 const SILENCE_MS_MAX = 15_000;
 
 /** The offer, and each file besides the snapshot. They have a few lines. */
@@ -26,11 +26,11 @@ export interface FetchOptions {
 }
 
 /**
- * Writes all offered files into `folder`, which it replaces, and syncs them. The folder's keys
+ * Writes all offered files into `folder`, which it replaces, and syncs them. The directory's keys
  * encrypt the snapshot.
  *
  * @param source the address of the offer, with its token.
- * @throws BackupError `not-found`; the folder is then gone.
+ * @throws BackupError `not-found`; the directory is then gone.
  */
 export async function fetchRestored(
   source: string,
@@ -45,7 +45,7 @@ export async function fetchRestored(
     await accept?.(offer);
     await mkdir(folder.path, { recursive: true, mode: PRIVATE_FOLDER_MODE });
     for (const file of offer.files) {
-      // The name comes from outside.
+      // The name is untrusted input.
       const name = path.basename(file.name);
       const chunks = checked(await ask(`${source}${name}`, signal), file);
       if (parseSnapshotNames([name]).length > 0) await writeSnapshotFile(folder, name, chunks);
@@ -55,7 +55,7 @@ export async function fetchRestored(
   } catch (error) {
     await remove();
     const reason = toError(error).message;
-    const message = `Cannot get the restored data from ${new URL(source).host}: ${reason}`;
+    const message = `Cannot download the restored data from ${new URL(source).host}: ${reason}`;
     throw new BackupError("not-found", message, { cause: error });
   }
 }
@@ -76,7 +76,7 @@ function ask(url: string, signal: AbortSignal | undefined): Promise<IncomingMess
       else request.destroy(new Error(`HTTP status ${answer.statusCode ?? 0}`));
     });
     request.on("error", reject).on("timeout", () => {
-      request.destroy(new Error("no answer. Does a NetworkPolicy keep members from it?"));
+      request.destroy(new Error("timed out. Check that no NetworkPolicy blocks the members"));
     });
   });
 }

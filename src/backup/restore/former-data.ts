@@ -1,6 +1,6 @@
 /**
- * Finds out what clients have seen of data that a restore leaves behind: its epochs, and the
- * numbers of its sequential nodes. Damage costs a warning only, because it may be why one restores.
+ * Reads the epochs and sequence numbers that clients may have seen in the data being replaced.
+ * Corruption causes only a warning, because it may be the reason for the restore.
  */
 import { readdir } from "node:fs/promises";
 import path from "node:path";
@@ -16,7 +16,7 @@ import type { ServerFile, ServerFiles } from "../moments/server-files.ts";
 import type { KnownEpochs } from "./begin-branch.ts";
 import { noteCounters } from "./settle-tree.ts";
 
-/** Returns null also for a damaged record. The server then gets the identity from its leader. */
+/** Returns null also for a corrupt record. The server then gets the identity from its leader. */
 export async function readVolumeOf(folder: string): Promise<VolumeRecord | null> {
   return readVolumeRecord(new Folder(nodeFiles, await homeOf(folder))).catch((error: unknown) => {
     if (error instanceof StorageError && error.code === "corrupt-volume") return null;
@@ -98,7 +98,7 @@ export class FormerData implements KnownEpochs {
 
   /** Returns whether the snapshot could be read. */
   #readSnapshot({ file }: ServerFile, { home }: ServerFiles): Promise<boolean> {
-    // Only the checksum at the end tells whether the numbers are right.
+    // Only the checksum at the end shows whether the numbers are right.
     const found = new Map<string, number>();
     const sink: SnapshotSink = {
       session: () => undefined,
@@ -114,7 +114,7 @@ export class FormerData implements KnownEpochs {
         this.#counters.set(place, Math.max(this.#counters.get(place) ?? 0, counter));
       }
     };
-    return this.#tolerate(read, `'${file}' is damaged: `);
+    return this.#tolerate(read, `'${file}' is corrupt: `);
   }
 
   async #tolerate(read: () => Promise<void>, wherePrefix = ""): Promise<boolean> {
@@ -131,7 +131,7 @@ export class FormerData implements KnownEpochs {
   }
 
   #warn(reason: string): void {
-    const warning = `Sequence numbers that only an unreadable file knows may come again: ${reason}`;
+    const warning = `Sequence numbers recorded only in an unreadable file may be reused: ${reason}`;
     if (!this.warnings.includes(warning)) this.warnings.push(warning);
   }
 }

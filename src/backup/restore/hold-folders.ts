@@ -1,4 +1,4 @@
-/** Takes the folders of a stopped server for a restore, and checks that it can use them. */
+/** Locks a stopped server's directories for a restore, and checks that they are usable. */
 import { access, constants, mkdir, realpath, rmdir, stat } from "node:fs/promises";
 import { Folder, LOCK_GUARD_NAME, VERSION_FOLDER, nodeFiles } from "../../storage/index.ts";
 import {
@@ -12,8 +12,8 @@ import type { ServerFolders } from "./switch-folders.ts";
 import { createPrivateFolder, withDraft } from "./write-folder.ts";
 
 /**
- * Runs `use` while no Ensemble server can start on the folders. Both have a `version-2` then. If
- * `use` fails, the folders that were created for it are removed.
+ * Runs `use` while no Ensemble server can start on the directories. Both have a `version-2` then.
+ * If `use` fails, the directories that were created for it are removed.
  *
  * @throws StorageError `locked` when a server runs; BackupError or FileError.
  */
@@ -68,7 +68,7 @@ async function createHome(folder: Folder, removals: (() => Promise<void>)[]): Pr
   await folder.sync();
 }
 
-/** Removes what a killed restore has left, and tries all that the switch will need. */
+/** Cleans up after a killed restore, and checks the preconditions of the switch. */
 async function prepare(folder: Folder): Promise<void> {
   const home = folder.within(VERSION_FOLDER);
   await access(home.path, constants.W_OK).catch((error: unknown) => {
@@ -78,7 +78,7 @@ async function prepare(folder: Folder): Promise<void> {
   if ((await stat(home.path)).dev === (await stat(folder.path)).dev) return;
   throw new BackupError(
     "refused",
-    `Cannot set the files in '${home.path}' aside: it is on another file system than the folder ` +
-      "above it. Restore into a new folder, with --replaces, and exchange the files by hand",
+    `Cannot move the files in '${home.path}' aside: it is on another file system than its ` +
+      "parent. Restore into a new directory with --replaces, and swap the files manually",
   );
 }

@@ -1,6 +1,6 @@
 /**
- * Offers restored data over HTTP, for the members of an ensemble that an operator restores.
- * Only who knows the token gets it. `fetch-restored.ts` is the other end.
+ * Serves restored data over HTTP to the members of an ensemble that the operator is restoring.
+ * Access requires the token. The client is `fetch-restored.ts`.
  */
 import { createHash } from "node:crypto";
 import { once } from "node:events";
@@ -15,7 +15,7 @@ import { withoutBody } from "../../system/http/index.ts";
 import { formatHex } from "../../wire/index.ts";
 import type { Restored } from "./restore.ts";
 
-/** A file of the data folder. */
+/** A file of the data directory. */
 export interface OfferedFile {
   readonly name: string;
   readonly sha256: string;
@@ -32,7 +32,7 @@ export interface Offer {
   readonly footprintBytes: number;
   readonly archive: string;
   readonly files: readonly OfferedFile[];
-  /** Stands for all files. Two readings of the same moment have different ones. */
+  /** Covers all files. It differs between two restores of the same recovery point. */
   readonly checksum: string;
 }
 
@@ -68,7 +68,7 @@ export async function offerRestored(options: OfferOptions): Promise<Server> {
     else if (name === "") response.end(JSON.stringify(offer));
     else if (files.some((file) => file.name === name)) {
       void send(path.join(folder, name ?? ""), response);
-    } else response.writeHead(404).end("There is no such page\n");
+    } else response.writeHead(404).end("Not found\n");
   });
   const server = createServer(answer).listen(port);
   await once(server, "listening");

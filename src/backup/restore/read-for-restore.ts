@@ -1,4 +1,4 @@
-/** Reads a moment of an archive, and what the store knows of the time after it. */
+/** Reads an archived recovery point, and the epochs and counters reached after it. */
 import { toError } from "../../base/index.ts";
 import type { DataTree } from "../../tree/index.ts";
 import { zxidEpoch } from "../../wire/index.ts";
@@ -22,18 +22,16 @@ import { noteCounters } from "./settle-tree.ts";
 /** All that a restore needs from its source. */
 export interface RestoreInput extends Moment, BranchSource {
   readonly counters: Map<string, number>;
-  /**
-   * The `ensemble.id` of the source, or the name in its place; null if the source does not tell.
-   */
+  /** The `ensemble.id` of the source, or the name in its place; null if the source does not say. */
   readonly ensembleId: string | null;
-  /** What the user must know although the moment was read: one sentence each. */
+  /** Warnings to show even though the read succeeded, one sentence each. */
   readonly warnings: readonly string[];
 }
 
 type Counted = Pick<RestoreInput, "tree" | "counters">;
 
 const LATEST: WantedMoment = { kind: "latest" };
-const DOUBT = "so a sequence number may be given out a second time";
+const DOUBT = "so sequence numbers may be reused";
 
 /** @throws BackupError */
 export async function readForRestore(
@@ -46,7 +44,7 @@ export async function readForRestore(
   const counted = { tree, counters: new Map<string, number>() };
   const warnings = [...own, ...(await countAfter(reader, zxid, counted))];
   let lastEpoch = zxidEpoch(findKnownEnd(reader.archive));
-  // An ensemble that was restored from this history has a history of its own, and has counted on.
+  // An ensemble restored from this history has its own, and may have advanced the counters.
   let stamps: Stamps | undefined;
   for (const name of (await listHistories(store)).names) {
     if (name === ensemble) continue;
@@ -90,7 +88,7 @@ async function countAfter(
   const reached = await reader.persist(async (archive) => {
     const reachOf = (from: bigint): bigint => chainFrom(archive, from).at(-1)?.last.zxid ?? from;
     let end = reachOf(zxid);
-    // Only a base knows what happened in the gap before it.
+    // Only a base backup knows what happened in the gap before it.
     for (const base of usableBases(archive)) {
       if (base.exactFrom <= end) continue;
       await visitNodes(reader.store, base, ({ path, stat: { cversion } }) => {

@@ -8,7 +8,7 @@ const RESTORED_EPOCH_MAX = 0x7ffffffe;
 /** Seconds that the clock may be behind a known epoch: recoveries skip some, and clocks differ. */
 const CLOCK_LAG_MAX = 3600;
 
-/** Without a clock, this is the room for elections that the source does not know. */
+/** Without a usable clock, the margin for elections that the source never saw. */
 const EPOCHS_SKIPPED = 1000;
 
 /** Epochs from here on came from the clock, and must not run far ahead of it. */
@@ -32,10 +32,10 @@ export function epochByClock(known: number, nowMs: number): ChosenEpoch {
     return { epoch: Math.max(clock, known + 1), warnings: [] };
   }
   const epoch = checkedEpoch(known + EPOCHS_SKIPPED);
-  const fault = clock === null ? "cannot be right" : `is behind the known epoch ${known}`;
+  const fault = clock === null ? "is implausible" : `is behind the known epoch ${known}`;
   const warning =
     `This machine's clock (${new Date(nowMs).toISOString()}) ${fault}, so the epoch is ${epoch}: ` +
-    "clients that have seen another restore may refuse the servers until they are restarted";
+    "clients that have seen another restore may need a restart before they can connect";
   return { epoch, warnings: [warning] };
 }
 
@@ -54,7 +54,7 @@ function checkedEpoch(epoch: number): number {
   if (epoch <= RESTORED_EPOCH_MAX) return epoch;
   throw new BackupError(
     "refused",
-    `Cannot restore: it needs epoch ${epoch}, and the highest is ${RESTORED_EPOCH_MAX}. ` +
-      "'ensemble export' and 'ensemble import' bring the nodes to a new ensemble",
+    `Cannot restore: it needs epoch ${epoch}, but the maximum is ${RESTORED_EPOCH_MAX}. ` +
+      "Use 'ensemble export' and 'ensemble import' to copy the znodes to a new ensemble",
   );
 }

@@ -1,6 +1,6 @@
 /**
- * Restores into the folders of a stopped server. All is read and written before anything of the
- * server's changes, and its former data stays beside the new.
+ * Restores into a stopped server's directories. The new data is fully written before any server
+ * file changes, and the previous data is kept beside it.
  */
 import { chmod, rm, stat } from "node:fs/promises";
 import {
@@ -31,23 +31,23 @@ import { putBack, switchBack, switchFolders, type ServerFolders } from "./switch
 import { withDraft, writeDraft } from "./write-folder.ts";
 
 export interface RestoreIntoOptions extends Omit<CommonOptions, "read"> {
-  /** The source and the moment, as text that is the same when the command is repeated. */
+  /** The source and the target, as text that is the same when the command is repeated. */
   readonly request: string;
-  /** @param replaced for a repeated command, the folder with what its first run has replaced. */
+  /** @param replaced for a repeated command, the directory with what its first run has replaced. */
   readonly read: (replaced: string | null) => Promise<RestoreInput>;
   readonly dataDir: string;
   readonly dataLogDir: string;
   readonly role: BranchTarget["role"];
-  /** The source's name in `dataDir`, if it is there and is wanted just as it is; otherwise null. */
+  /** The source's name in `dataDir`, if it is there and is to be restored unchanged; else null. */
   readonly wantedAsItIs: string | null;
   /** May refuse a new branch by throwing. Called before the source is read. */
   readonly confirm: () => Promise<void>;
-  /** Keeps a server away that does not know our lock. Called once the folders are locked. */
+  /** Locks out ZooKeeper, which ignores our lock. Called once the directories are locked. */
   readonly keepOthersOut: () => Promise<void>;
 }
 
 export interface RestoredInto extends Restored {
-  /** The folder whose restore undoes this one; null if the server had no data. */
+  /** The directory whose restore undoes this one; null if the server had no data. */
   readonly aside: string | null;
   /** Whether an undo has only moved the old files back, because the restore was never used. */
   readonly isPutBack: boolean;
@@ -69,9 +69,7 @@ export function restoreInto(options: RestoreIntoOptions): Promise<RestoredInto> 
   });
 }
 
-/**
- * Whether `name` is the folder that the last restore has set aside, and nothing has used its data.
- */
+/** Whether the last restore set `name` aside, and the restored data is still unused. */
 async function canPutBack(
   folders: ServerFolders,
   before: RestoredNote | null,
@@ -80,8 +78,8 @@ async function canPutBack(
   if (name === null || !isAsideName(name)) return false;
   const folder = folders.data.fileOf(name);
   if (!pathExists(folder)) {
-    const done = "If an undo has put its files back, nothing is left to do";
-    throw new BackupError("not-found", `There is no folder '${folder}'. ${done}`);
+    const done = "If the restore was already undone, no action is needed";
+    throw new BackupError("not-found", `No such directory '${folder}'. ${done}`);
   }
   const hasLogsBeside = readAsideNote(folder)?.logDir === folders.log.fileOf(name);
   return before?.aside === name && hasLogsBeside && hasOnlyOurs(folders);
@@ -104,7 +102,7 @@ async function replace(
   const { isUnused, activeConfig } = await peekFolders(options);
   const { start, restored } = await prepareRestore(input, options, {
     role,
-    // Folders that were set aside earlier do not know the time after them.
+    // Data set aside earlier says nothing about later epochs.
     hasData: !isUnused || (options.replaces ?? []).length > 0,
     volume: await readVolumeOf(data.path),
     folders: [data.path, log.path],
@@ -112,7 +110,7 @@ async function replace(
     isAsideOnly: isRepeated && input.isUndo && earlier !== null,
   });
   const name = freeAsideName([data.path, log.path], options.clock.wallMs());
-  // A repeated or corrected restore replaces only its own result, so the way back stays the same.
+  // A repeated or corrected restore replaces only its own result, and keeps the rollback data.
   const isRedone = isRepeated || earlier !== null;
   const aside = isRedone || isUnused ? earlier : name;
   const isWorthless = isUnused || (isRedone && (await hasOnlyOurs(folders)));
@@ -137,14 +135,14 @@ async function readUnserved({ data, log }: ServerFolders): Promise<RestoredNote 
   return hasLogs ? null : readRestoredNote(data.within(VERSION_FOLDER));
 }
 
-/** Whether the folders have only files that a restore writes. */
+/** Whether the directories have only files that a restore writes. */
 async function hasOnlyOurs({ data, log }: ServerFolders): Promise<boolean> {
   const records = ["acceptedEpoch", "activeConfig", "volume.json", RESTORED_NOTE_NAME];
   const names = await Promise.all([data, log].map((each) => each.within(VERSION_FOLDER).names()));
   return names.flat().every((name) => isHistoryFile(name) || records.includes(name));
 }
 
-/** Gives the new files the owner of the server's folder, and the mode of its files. */
+/** Gives the new files the owner of the server's directory, and the mode of its files. */
 async function makeLikeFormer(files: Folder, home: Folder): Promise<void> {
   const model = (await home.names()).filter(isHistoryFile).sort().at(-1);
   const mode = model === undefined ? PRIVATE_FILE_MODE : (await stat(home.fileOf(model))).mode;

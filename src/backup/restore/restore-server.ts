@@ -1,4 +1,4 @@
-/** Reads a moment of a server's files, and what they know of the time after it. */
+/** Reads a recovery point from a server's files, and the epochs and counters reached after it. */
 import path from "node:path";
 import { zxidEpoch } from "../../wire/index.ts";
 import { readAsideNote } from "../moments/aside-folders.ts";

@@ -1,4 +1,4 @@
-/** Restores a moment of an archive, or of a server's files. `restore-into.ts` builds on this. */
+/** Restores from an archive or a server's files. `restore-into.ts` builds on this. */
 import type { Clock, Logger } from "../../base/index.ts";
 import { VERSION_FOLDER, noKeys, type DiskKeys } from "../../storage/index.ts";
 import { zxidEpoch } from "../../wire/index.ts";
@@ -28,18 +28,18 @@ export interface RestoreOptions extends CommonOptions {
   readonly lastZxid?: bigint;
 }
 
-/** The moment that was restored. */
+/** The recovery point that was restored. */
 export interface Restored {
   readonly zxid: bigint;
   readonly timeMs: number;
   readonly nodeCount: number;
-  /** What the user must know although the restore succeeded: one sentence each. */
+  /** Warnings for the user although the restore succeeded: one sentence each. */
   readonly warnings: readonly string[];
 }
 
 /** Where the data goes. */
 export interface Destination extends Pick<BranchTarget, "role" | "hasData" | "volume"> {
-  /** The folders with the server's former data. */
+  /** The directories with the server's former data. */
   readonly folders: readonly string[];
   /** Whether only what was set aside in them counts. @default false */
   readonly isAsideOnly?: boolean;
@@ -47,7 +47,7 @@ export interface Destination extends Pick<BranchTarget, "role" | "hasData" | "vo
   readonly servedEpoch?: number;
 }
 
-/** @throws BackupError, FileError or StorageError; the folder is then unchanged. */
+/** @throws BackupError, FileError or StorageError; the directory is then unchanged. */
 export async function restore(options: RestoreOptions): Promise<Restored> {
   const { dataDir, lastZxid = 0n } = options;
   await checkDestination(dataDir);
@@ -67,8 +67,8 @@ export async function readSource({
 }: CommonOptions): Promise<RestoreInput> {
   for (const folder of replaces) {
     if (await isServerFolder(folder)) continue;
-    const expected = `expected the folder with ${VERSION_FOLDER}`;
-    throw new BackupError("usage", `'${folder}' has no data that could be replaced: ${expected}`);
+    const expected = `expected the directory that contains ${VERSION_FOLDER}`;
+    throw new BackupError("usage", `'${folder}' has no data to replace: ${expected}`);
   }
   return unlessStopped(read, signal);
 }
@@ -89,8 +89,8 @@ export async function prepareRestore(
   const warnings = [...new Set([...input.warnings, ...former.warnings])];
   if (replaces.length > 0 && !former.hasLogs) {
     warnings.push(
-      "The replaced data has no transaction log, so sequence numbers may come again: " +
-        "if the server has a dataLogDir, name it with another --replaces",
+      "The replaced data has no transaction log, so sequence numbers may be reused: " +
+        "if the server has a dataLogDir, pass it with another --replaces",
     );
   }
   const replaced = (await Promise.all(replaces.map(readVolumeOf))).filter((each) => each !== null);
@@ -105,7 +105,7 @@ export function describeInput({ tree, zxid, timeMs, warnings }: RestoreInput): R
   return { zxid, timeMs, nodeCount: tree.nodeCount - 1, warnings };
 }
 
-/** Waits for work that only reads, but not beyond a stop. */
+/** Awaits read-only work, but rejects as soon as `signal` aborts. */
 async function unlessStopped<T>(work: () => Promise<T>, signal?: AbortSignal): Promise<T> {
   signal?.throwIfAborted();
   const { promise, reject } = Promise.withResolvers<never>();

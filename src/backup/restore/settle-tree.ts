@@ -1,5 +1,5 @@
 /**
- * Prepares the tree of the past for an ensemble that begins with it:
+ * Prepares a restored tree as the initial state of an ensemble:
  * - It ends all sessions with their ephemeral nodes. No client keeps a session of before, and with
  *   it a cache or a lock that the servers do not know.
  * - It begins a new epoch, so that clients accept servers that have less than they saw.
@@ -32,7 +32,7 @@ export interface Raise {
 
 /** @param zxid for all changes. The result depends on nothing but the arguments. */
 export function settleTree(tree: DataTree, zxid: bigint, raises: readonly Raise[]): void {
-  // Sources may differ in the time that they know for one moment, but not in its tree.
+  // Derived from the tree, because sources may disagree on a recovery point's timestamp.
   const timeMs = lastTimeIn(tree);
   const apply = (clientId: bigint, txn: Txn): void => {
     tree.apply({ clientId, cxid: 0, zxid, timeMs, type: txn.type }, txn);
@@ -63,7 +63,7 @@ export function findRaises(tree: DataTree, counters: ReadonlyMap<string, number>
   return raises.sort((left, right) => (left.path < right.path ? -1 : 1));
 }
 
-/** Adds `margin` to each counter, unless it is near its end. */
+/** Adds `margin` to each counter, unless it is close to overflow. */
 export function withMargin(raises: readonly Raise[], margin: number): Raise[] {
   return raises.map(({ path, counter, by }) => {
     const added = counter + 2 * margin < CHILD_COUNTER_MAX ? margin : 0;

@@ -1,9 +1,10 @@
 /**
- * Exchanges the files in a server's `version-2` folders for restored ones. The folders themselves
- * stay: without one, a server would start empty and vote. Each step is durable before the next:
+ * Exchanges the files in a server's `version-2` directories for restored ones. The directories
+ * themselves stay: without one, a server would start empty and vote. Each step is durable before
+ * the next:
  *
- * 1. The guard keeps servers out, ours and ZooKeeper's. It names the folder for the old files.
- * 2. The old files move there. Then that folder gets its note.
+ * 1. The guard keeps servers out, ours and ZooKeeper's. It names the directory for the old files.
+ * 2. The old files move there. Then that directory gets its note.
  * 3. The new files move in, and the guard goes.
  *
  * While the guard is there, `switchBack` returns to the old files from any point.
@@ -20,7 +21,7 @@ import { giveOwnerOf } from "../../system/files/index.ts";
 import { BackupError } from "../backup-error.ts";
 import { isAsideName } from "../moments/aside-folders.ts";
 
-/** A server's `dataDir` and `dataLogDir`; the same object if they are one folder. */
+/** A server's `dataDir` and `dataLogDir`; the same object if they are one directory. */
 export interface ServerFolders {
   readonly data: Folder;
   readonly log: Folder;
@@ -31,8 +32,8 @@ const GUARD_TEXT = "A restore was interrupted here. Run 'ensemble restore --into
 const GUARD_BYTES_MAX = 1024;
 
 /**
- * @param restored the folder with the new files, on the file system of `dataDir`.
- * @param aside name of the folder for the old files, in each of the two folders.
+ * @param restored the directory with the new files, on the file system of `dataDir`.
+ * @param aside name of the directory for the old files, in each of the two directories.
  * @throws FileError or StorageError; call `switchBack` then.
  */
 export async function switchFolders(
@@ -62,7 +63,7 @@ export async function switchFolders(
   });
 }
 
-/** Takes back a finished switch, and deletes the new files. No log may have been written since. */
+/** Rolls back a completed switch, deleting the new files. No log may have been written since. */
 export async function putBack(folders: ServerFolders, aside: string): Promise<void> {
   await setGuard(folders.log.within(VERSION_FOLDER), aside);
   await switchBack(folders);
@@ -73,7 +74,7 @@ async function setGuard(logHome: Folder, aside: string): Promise<void> {
   await logHome.rename(GUARD_DRAFT_NAME, SWITCH_GUARD_NAME);
 }
 
-/** Takes back a switch that was not finished. Returns whether there was one. */
+/** Rolls back an unfinished switch. Returns whether there was one. */
 export async function switchBack({ data, log }: ServerFolders): Promise<boolean> {
   const logHome = log.within(VERSION_FOLDER);
   for (const name of [GUARD_DRAFT_NAME, `${GUARD_DRAFT_NAME}.tmp`]) await logHome.remove(name);
@@ -82,7 +83,7 @@ export async function switchBack({ data, log }: ServerFolders): Promise<boolean>
   const aside = guard.split("\n")[1] ?? "";
   if (!isAsideName(aside)) {
     const file = logHome.fileOf(SWITCH_GUARD_NAME);
-    throw new BackupError("damaged", `'${file}' does not name the folder with the former data`);
+    throw new BackupError("damaged", `'${file}' does not name the previous data's directory`);
   }
   if (await data.files.exists(data.within(aside).fileOf(ASIDE_NOTE_NAME))) {
     const home = data.within(VERSION_FOLDER);

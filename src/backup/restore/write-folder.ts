@@ -1,6 +1,6 @@
 /**
- * Writes a tree as the data folder of a server, ours or ZooKeeper's. The folder is complete before
- * it gets its name, so a crash leaves either all of it or nothing that a server reads.
+ * Writes a tree as the data directory of a server, ours or ZooKeeper's. The directory is complete
+ * before it gets its name, so a crash leaves either all of it or nothing that a server reads.
  */
 import { chmod, mkdtemp, readdir, rename, rm, rmdir } from "node:fs/promises";
 import path from "node:path";
@@ -18,7 +18,7 @@ import { encodeSnapshotBody } from "../../wire/index.ts";
 import { BackupError } from "../backup-error.ts";
 import type { BranchStart } from "./begin-branch.ts";
 
-/** The beginning of the name of a folder in which data is being written. */
+/** The beginning of the name of a directory in which data is being written. */
 const DRAFT_PREFIX = ".restoring-";
 
 export interface WriteOptions {
@@ -45,7 +45,7 @@ export async function writeFolder(
   await refuseData(dataDir);
   await withDraft(dataDir, async (draft) => {
     const written = await writeDraft(tree, draft, options);
-    // Replaces the empty folder that may exist.
+    // Replaces the empty directory that may exist.
     await rename(written, path.join(dataDir, VERSION_FOLDER));
     await new Folder(nodeFiles, path.resolve(dataDir)).sync().catch(async (error: unknown) => {
       await rename(path.join(dataDir, VERSION_FOLDER), written);
@@ -54,7 +54,7 @@ export async function writeFolder(
   });
 }
 
-/** Lends `use` a private folder inside `dataDir`, which is created if `use` leaves anything. */
+/** Runs `use` with a private temporary directory in `dataDir`. Removes a new `dataDir` if empty. */
 export async function withDraft<T>(
   dataDir: string,
   use: (draft: string) => Promise<T>,
@@ -79,8 +79,8 @@ export async function withDraft<T>(
 }
 
 /**
- * Creates a folder if it is missing. Returns a function that removes what was created, as far as it
- * is empty.
+ * Creates a directory if it is missing. Returns a function that removes what was created, as far as
+ * it is empty.
  *
  * @throws FileError
  */
@@ -96,7 +96,7 @@ export function createPrivateFolder(given: string): () => Promise<void> {
   };
 }
 
-/** Writes a private `version-2` folder into `draft`, and returns its path. */
+/** Writes a private `version-2` directory into `draft`, and returns its path. */
 export async function writeDraft(
   tree: DataTree,
   draft: string,
@@ -152,7 +152,7 @@ async function refuseData(dataDir: string): Promise<void> {
   }
   throw new BackupError(
     "not-empty",
-    `'${folder}' has data: move it away first, so that you can go back to it. ` +
+    `'${folder}' has data: move it aside first, so that you can roll back. ` +
       "With --into zoo.cfg, the command does that for you",
   );
 }

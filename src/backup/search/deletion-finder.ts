@@ -21,7 +21,7 @@ export interface Findings {
 /** A session, and the deletion that it may continue. */
 interface Actor {
   readonly session: Session;
-  /** By the nodes above the path in question. */
+  /** Keyed by ancestor of the searched path. */
   readonly above: Map<string, Tally>;
   open?: Deletion | undefined;
 }
@@ -55,7 +55,7 @@ export class DeletionFinder {
       for (const path of paths) this.#deleted(actor, causeOf(part, header.cxid), whole, path);
     }
     this.#ephemerals.apply(decoded);
-    // A client that takes turns at creating and deleting, as with a lock, deletes many times.
+    // A create ends the deletion, so that each release of a lock counts separately.
     if (effectiveParts(txn).some((part) => this.#isCreation(part))) this.#close(actor);
     if (txn.type === OpCode.createSession) {
       actor.session.began = { timeMs: header.timeMs, timeoutMs: txn.timeoutMs };

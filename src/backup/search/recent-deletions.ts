@@ -8,10 +8,10 @@ import type { ArchiveStore } from "../stores/store.ts";
 import { DeletionFinder } from "./deletion-finder.ts";
 
 const DELETIONS_MAX = 8;
-/** The ends of sessions are among the largest deletions too, and are then left out. */
+/** Larger than the limit, because session ends rank too and are filtered out afterwards. */
 const CANDIDATES_MAX = 100;
 
-/** The moment is that of the first transaction. */
+/** The recovery point is that of the first transaction. */
 export interface RecentDeletion extends Moment {
   /** The lowest node that is at or above all deleted nodes. */
   readonly root: string;

@@ -1,8 +1,8 @@
 /**
- * Decides who may use the new objects of an archive in a folder. Objects with data are private.
- * Folders and notes hold only names, zxids and times, and follow the umask. But an archive that is
- * shared stays so: new objects get the rights that its bases give to the group and to others, and
- * below a top folder with the setgid bit those of its group. Nothing that exists is changed.
+ * Chooses the permissions of new objects in a directory archive. Data objects are private.
+ * Directories and metadata hold only names, zxids and times, and follow the umask. A shared archive
+ * stays shared: new objects get the group and other permissions of its base backups, and the group
+ * permissions of a setgid root directory. Existing files are never changed.
  */
 import type { Stats } from "node:fs";
 import type { FileHandle } from "node:fs/promises";
@@ -16,16 +16,16 @@ const OTHERS = 0o007;
 const READ_WRITE = 0o666;
 const SETGID = 0o2000;
 
-/** What something new gets, besides the mode of its creation. */
+/** Extra permissions and ownership for a new file or directory. */
 export interface Grant {
   readonly mode: number;
-  /** For what root adds to the archive of another user; else null. */
+  /** Set when root writes to another user's archive; else null. */
   readonly owner: { readonly uid: number; readonly gid: number } | null;
 }
 
 export class FolderRights {
   readonly #root: string;
-  /** A snapshot or log of a base, whose rights stand for all. */
+  /** The base backup object whose permissions are the template. */
   #sample: string | null = null;
 
   constructor(root: string) {
@@ -37,7 +37,7 @@ export class FolderRights {
     const top = statIn(this.#root, "");
     const topMode = top?.mode ?? 0;
     const found = await this.#readSample();
-    // Where anybody may write, anybody could put a base there to get at the next ones.
+    // In a world-writable directory, anyone could plant a template to gain access to new objects.
     const isTrusted =
       (topMode & 0o002) === 0 || [top?.uid, process.geteuid?.()].includes(found?.uid);
     const sample = isTrusted ? found : null;
@@ -56,7 +56,7 @@ export class FolderRights {
       this.#sample = await this.#findSample();
       return this.#sample === null ? null : statIn(this.#root, this.#sample);
     } catch (error) {
-      // Rights that this user may not read are not passed on.
+      // Permissions that this user may not read are not passed on.
       if (error instanceof FileError && FORBIDDEN.includes(errnoOf(error.cause) ?? "")) return null;
       throw error;
     }
@@ -84,7 +84,7 @@ export function creationModeOf(name: string): number {
   return holdsData(name) ? PRIVATE_FILE_MODE : READ_WRITE;
 }
 
-/** Gives rights to a file or folder that was just created, if its file system has any. */
+/** Gives permissions to a file or directory that was just created, if its file system has any. */
 export async function applyGrant(handle: FileHandle, { mode, owner }: Grant): Promise<void> {
   try {
     const present = mode === 0 ? 0 : (await handle.stat()).mode & 0o7777;
@@ -99,7 +99,7 @@ function holdsData(name: string): boolean {
   return !name.endsWith(".json");
 }
 
-/** Returns all bits of the group and of others, as far as they have any right in `mode`. */
+/** Returns the full group and other masks, for each that has any permission in `mode`. */
 function classesOf(mode: number): number {
   return ((mode & GROUP) === 0 ? 0 : GROUP) | ((mode & OTHERS) === 0 ? 0 : OTHERS);
 }

@@ -1,7 +1,7 @@
 /**
- * An archive in a folder: of this machine, a mounted volume, or NFS. A new object is written aside
- * in the same folder and synced. Then it gets its name by a hard link, which fails if the name is
- * taken, as a rename would not. Where there are no hard links, only one archiver may write.
+ * An archive in a local, mounted or NFS directory. A new object is written to a temporary file in
+ * the same directory and fsynced. It is published by a hard link, which unlike a rename fails if
+ * the name exists. Without hard link support, only one archiver may write.
  */
 import { randomUUID } from "node:crypto";
 import { constants, createReadStream } from "node:fs";
@@ -105,14 +105,14 @@ export class FolderStore implements ArchiveStore {
     return count;
   }
 
-  /** Each base has a folder of its own, which would stay otherwise. */
+  /** Each base has a directory of its own, which would stay otherwise. */
   async #removeEmptyBase(name: string): Promise<void> {
     if (!/^[^/]+\/base\/[^/]+\/[^/]+$/u.test(name)) return;
     await rmdir(path.dirname(path.join(this.#root, name))).catch(() => undefined);
   }
 }
 
-/** Creates a folder and those above it, and makes them durable. */
+/** Creates a directory and those above it, and makes them durable. */
 async function createFolder(folder: string, grant: Grant): Promise<void> {
   if (pathExists(folder)) return;
   const parent = path.dirname(folder);

@@ -1,7 +1,6 @@
 /**
- * Finds the files of an archive in a folder. Others put things there too, such as `lost+found`.
- * What is clearly theirs is passed over. A folder of ours that cannot be read is an error, because
- * its objects would seem to be missing.
+ * Lists the files of a directory archive, skipping foreign entries such as `lost+found`. An
+ * unreadable archive directory is an error, because its objects would appear to be missing.
  */
 import { statSync, type Stats } from "node:fs";
 import { readdir } from "node:fs/promises";
@@ -10,17 +9,17 @@ import { errnoOf } from "../../base/index.ts";
 import { FileError } from "../../system/files/index.ts";
 import { isFolderName, isObjectName } from "../names/object-names-format.ts";
 
-/** Nothing is there, a link leads nowhere, or a file is in the place of a folder. */
+/** Nothing is there, a link leads nowhere, or a file is in the place of a directory. */
 const ABSENT = ["ENOENT", "ELOOP", "ENOTDIR"];
 export const FORBIDDEN = ["EACCES", "EPERM"];
 
 export interface FolderEntries {
-  /** Whole names in the archive, in no order. With hidden files, and without hidden folders. */
+  /** Whole names in the archive, in no order. With hidden files, and without hidden directories. */
   readonly files: string[];
   readonly folders: string[];
 }
 
-/** Reads one folder of the archive at `root`; "" is the top. @throws FileError */
+/** Reads one directory of the archive at `root`; "" is the top. @throws FileError */
 export async function readEntries(root: string, folder: string): Promise<FolderEntries> {
   const found: FolderEntries = { files: [], folders: [] };
   const place = path.join(root, folder);
@@ -35,13 +34,13 @@ export async function readEntries(root: string, folder: string): Promise<FolderE
     const kind = isLink ? statIn(root, name) : entry;
     if (kind?.isFile() === true) found.files.push(name);
     if (kind?.isDirectory() !== true || entry.name.startsWith(".")) continue;
-    // A foreign link could lead in a circle.
+    // A foreign symlink could form a cycle.
     if (!isLink || isFolderName(name)) found.folders.push(name);
   }
   return found;
 }
 
-/** Returns the names of all files below a folder, in no order. @throws FileError */
+/** Returns the names of all files below a directory, in no order. @throws FileError */
 export async function walkFiles(root: string, folder: string): Promise<string[]> {
   const { files, folders } = await readEntries(root, folder);
   const lists = [files];

@@ -1,4 +1,4 @@
-/** Asks a store for several things at a time: over a network, each takes a while. */
+/** Runs store requests concurrently, to hide network latency. */
 const REQUESTS_MAX = 16;
 
 /** Works through the items in their order. Rejects with the first failure, after its batch. */

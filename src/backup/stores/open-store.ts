@@ -8,7 +8,7 @@ import type { ArchiveStore } from "./store.ts";
 
 /** The keys of an encrypted archive. */
 export interface StoreKeys {
-  /** Public keys, or files with them, of who may read what is written. */
+  /** Public keys to encrypt for, or files that contain them. */
   readonly recipient?: readonly string[];
   /** Files with private keys, to read with. */
   readonly identity?: readonly string[];
@@ -18,7 +18,7 @@ export interface StoreKeys {
  * Opens an archive. Encrypted objects can be read with an identity, and new ones are encrypted if
  * there is a recipient or an identity.
  *
- * @param location the path of a folder, or `s3://bucket/prefix`.
+ * @param location the path of a directory, or `s3://bucket/prefix`.
  * @throws BackupError `usage` when it is neither, or for a bad key.
  */
 export async function openStore(
@@ -39,11 +39,8 @@ async function openPlace(location: string, waiting: StoreWaiting): Promise<Archi
   const scheme = /^([a-z][a-z0-9+.-]*):\/\//iu.exec(location)?.[1]?.toLowerCase();
   if (scheme === undefined) return new FolderStore(location);
   if (scheme !== "s3") {
-    const found = `The archive is at '${scheme}://'`;
-    throw new BackupError(
-      "usage",
-      `${found}: expected the path of a folder, or s3://bucket/prefix`,
-    );
+    const found = `Unsupported archive scheme '${scheme}://'`;
+    throw new BackupError("usage", `${found}: expected a directory or s3://bucket/prefix`);
   }
   // The SDK takes half a second to load.
   const { S3Store } = await import("./s3-store.ts");

@@ -82,7 +82,7 @@ function strategyOf(patience: S3Patience): RetryStrategy {
         pauseMs: retryAfterHint === undefined ? 0 : retryAfterHint.getTime() - Date.now(),
       });
       // The SDK then throws the error of the request.
-      if (failures === null) throw new Error("There is no further try");
+      if (failures === null) throw new Error("Retries exhausted");
       const next = tokenOf(failures.count);
       earlier.set(next, failures);
       return next;

@@ -1,7 +1,7 @@
 /** Reads the errors of requests to S3. */
 import { errnoOf } from "../../base/index.ts";
 
-/** Returns the HTTP status of a refused request; undefined if there was no answer. */
+/** Returns the HTTP status of a refused request; undefined if there was no response. */
 export function statusOf(error: unknown): number | undefined {
   if (!(error instanceof Error)) return undefined;
   // The page of a proxy or a load balancer is no error of S3, and has a status too.
@@ -18,5 +18,5 @@ export function describeS3Error(error: unknown): string {
   const status = statusOf(error);
   if (status !== undefined) return `HTTP ${status} ${error.name}: ${message}`;
   if (!/SELF_SIGNED|^UNABLE_TO_(?:VERIFY|GET_ISSUER)/u.test(errnoOf(error) ?? "")) return message;
-  return `${message.split(";")[0]}. Name the file of a private CA in AWS_CA_BUNDLE`;
+  return `${message.split(";")[0]}. For a private CA, set AWS_CA_BUNDLE to its certificate file`;
 }

@@ -3,7 +3,7 @@ import { BackupError } from "../backup-error.ts";
 
 export interface S3Location {
   readonly bucket: string;
-  /** What all keys begin with: nothing, or a folder with a slash at its end. */
+  /** What all keys begin with: nothing, or a directory with a slash at its end. */
   readonly prefix: string;
   /** Undefined leaves it to the environment, or the user's files. */
   readonly region: string | undefined;
@@ -21,11 +21,11 @@ const PARAMETERS = ["region", "endpoint", "pathStyle", "singleWriter"];
 export function parseS3Location(location: string): S3Location {
   const url = URL.parse(location);
   if (url === null || !/^[a-z0-9][a-z0-9._-]{1,61}[a-z0-9]$/u.test(url.hostname)) {
-    const letters = "3 to 63 small letters, digits, '.', '_' and '-'";
+    const letters = "3 to 63 lowercase letters, digits, '.', '_' and '-'";
     throw wrong(`expected s3://bucket/prefix, where the bucket has ${letters}`);
   }
   if (url.username !== "" || url.password !== "") {
-    throw wrong("expected no credentials in it; they come from the environment or AWS's files");
+    throw wrong("it must not contain credentials; use the environment or the AWS config files");
   }
   const unknown = [...url.searchParams.keys()].find((key) => !PARAMETERS.includes(key));
   if (unknown !== undefined) {
@@ -68,5 +68,5 @@ function readFlag({ searchParams }: URL, name: string): boolean | undefined {
 
 /** The location itself is not shown, as it may hold a secret by mistake. */
 function wrong(reason: string): BackupError {
-  return new BackupError("usage", `Cannot use the location of the archive in S3: ${reason}`);
+  return new BackupError("usage", `Invalid S3 archive location: ${reason}`);
 }

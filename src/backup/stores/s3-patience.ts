@@ -1,19 +1,19 @@
 /**
- * Decides whether a failed request to S3 is repeated, and waits for the next try. A store that is
- * busy or has broken a connection gets minutes, because a restore that gives up must begin again.
- * An address that has never answered gets only a few tries: it is probably wrong.
+ * The retry policy for S3 requests. Throttling and lost connections are retried for minutes,
+ * because a failed restore must start over. An endpoint that has never responded gets only a few
+ * attempts: it is probably misconfigured.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { errnoOf, formatDuration } from "../../base/index.ts";
 import { describeS3Error, statusOf } from "./s3-errors.ts";
 
-/** How a store waits while its place is busy or away. A folder never waits. */
+/** Retry options for a busy or unreachable store. A directory store never retries. */
 export interface StoreWaiting {
   /** For how long a request is repeated, in ms. @default 5 minutes */
   readonly patienceMs?: number;
   /** Ends all requests and waits. */
   readonly signal?: AbortSignal;
-  /** Gets a sentence for the user when a wait begins to last, and then twice a minute. */
+  /** Receives a message for the user once retries take a second, then twice a minute. */
   readonly onWait?: (sentence: string) => void;
 }
 
@@ -24,14 +24,14 @@ export interface Failures {
 }
 
 const PATIENCE_MS = 300_000;
-/** Tries for any failure that may pass, whatever the patience. */
+/** Minimum attempts for a transient failure, regardless of the timeout. */
 const TRIES_MIN = 3;
 const PAUSE_MS_MIN = 100;
 const PAUSE_MS_MAX = 10_000;
 const TELL_AFTER_MS = 1000;
 const TELL_EVERY_MS = 30_000;
 
-/** "Not implemented", "version not supported" and "full" do not pass by waiting. */
+/** "Not implemented", "version not supported" and "insufficient storage" are permanent. */
 const LASTING_STATUSES = [501, 505, 507];
 
 const NETWORK_ERRORS = [
@@ -52,7 +52,7 @@ export class S3Patience {
   readonly #title: string;
   readonly #waiting: StoreWaiting;
   #hasAnswered = false;
-  /** Until a request succeeds, the next ones do not wait for minutes again. */
+  /** After a retry timeout, later requests fail fast until one succeeds. */
   #hasGivenUp = false;
   #toldMs = -Infinity;
 
@@ -67,7 +67,7 @@ export class S3Patience {
   }
 
   /**
-   * Waits for the next try of a request. Returns null if there is to be none.
+   * Waits for the next attempt of a request. Returns null if there is to be none.
    *
    * @param earlier what this method returned for the failure before; null for the first one.
    * @param hint what the SDK knows: whether a try may succeed, as after it has corrected its clock,
@@ -89,7 +89,7 @@ export class S3Patience {
       this.#hasGivenUp ||= isAway;
       return null;
     }
-    // The random part keeps several readers from coming back at once.
+    // Jitter keeps readers from retrying in lockstep.
     const ownMs = Math.min(PAUSE_MS_MAX, PAUSE_MS_MIN * 2 ** (failures.count - 1));
     const wantedMs = Math.max(ownMs * (1 - Math.random() / 2), askedMs);
     const pauseMs = Math.min(wantedMs, Math.max(leftMs, PAUSE_MS_MIN));
@@ -101,8 +101,8 @@ export class S3Patience {
   #tell(error: unknown, leftMs: number): void {
     if (performance.now() < this.#toldMs + TELL_EVERY_MS) return;
     this.#toldMs = performance.now();
-    const trouble = `${this.#title} is busy or away (${describeS3Error(error)})`;
-    this.#waiting.onWait?.(`${trouble}. Trying again for up to ${formatDuration(leftMs)}`);
+    const trouble = `${this.#title} is busy or unreachable (${describeS3Error(error)})`;
+    this.#waiting.onWait?.(`${trouble}. Retrying for up to ${formatDuration(leftMs)}`);
   }
 }
 
@@ -110,7 +110,7 @@ export class S3Patience {
 function isBusy(error: unknown): boolean {
   const status = statusOf(error);
   if (status === undefined || LASTING_STATUSES.includes(status)) return false;
-  // The end of an upload in parts reports its failure in an answer with status 200.
+  // Completing a multipart upload can fail with status 200.
   const isNamed = ["SlowDown", "RequestTimeout", "InternalError"].includes((error as Error).name);
   return status >= 500 || status === 408 || status === 429 || isNamed;
 }

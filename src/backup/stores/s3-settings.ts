@@ -74,7 +74,7 @@ function readTrust([source, file]: Setting): SecureContext | undefined {
   try {
     const text = readUserText(file);
     // A TLS context would silently ignore an invalid file.
-    if (!isCertificate(text)) throw new Error(`expected certificates as PEM in ${file}`);
+    if (!isCertificate(text)) throw new Error(`expected PEM certificates in ${file}`);
     return createSecureContext({ ca: [...getCACertificates(), text] });
   } catch (error) {
     if (!(error instanceof Error)) throw error;

@@ -1,7 +1,6 @@
 /**
- * An archive in a bucket of S3, or of a store with the same protocol. A new object asks the store
- * to refuse it if its name is taken, so several archivers can write. Where a store does not do
- * that, only one archiver may write.
+ * An archive in an S3 or S3-compatible bucket. Objects are created with conditional writes, so
+ * several archivers can write. If the store lacks them, only one archiver may write.
  */
 import { randomUUID } from "node:crypto";
 import { Readable } from "node:stream";
@@ -149,7 +148,7 @@ export class S3Store implements ArchiveStore {
       const { Body, $metadata } = await this.#client.send(new GetObjectCommand(request));
       if (offset === 0 || $metadata.httpStatusCode === 206) return Body as Readable;
       (Body as Readable).destroy();
-      throw new Error("the connection broke, and the store does not send the rest of an object");
+      throw new Error("the connection was lost, and the store does not support range requests");
     } catch (error) {
       if (statusOf(error) === 404 && nameOf(error) === "NoSuchKey") {
         throw new BackupError("not-found", `The archive has no object '${this.title}${name}'`);
@@ -166,7 +165,7 @@ export class S3Store implements ArchiveStore {
     } catch (error) {
       const isTaken = statusOf(error) === 412 || nameOf(error) === "NoSuchUpload";
       if (!isTaken) throw error;
-      // The answer to an earlier try may have been lost.
+      // The response to an earlier attempt may have been lost.
       const writer = await this.#writerOf(object.Key.slice(this.#location.prefix.length));
       if (writer === null && statusOf(error) !== 412) throw error;
       return writer === object.Metadata["writer"];
@@ -184,7 +183,7 @@ export class S3Store implements ArchiveStore {
     }
   }
 
-  /** Returns whether the store refuses to overwrite. @throws BackupError if it has to. */
+  /** Returns whether to use conditional writes. @throws BackupError if needed but unsupported. */
   async #probe(): Promise<boolean> {
     if (this.#location.singleWriter) return false;
     const object = { ...this.#keyOf(PROBE_NAME), IfNoneMatch: "*" };
@@ -199,13 +198,13 @@ export class S3Store implements ArchiveStore {
     }
     throw new BackupError(
       "refused",
-      `${this.title} does not refuse to overwrite objects (If-None-Match), so two archivers ` +
-        "could destroy each other's. If only one writes, add singleWriter=true to the location",
+      `${this.title} does not support conditional writes (If-None-Match), so two archivers ` +
+        "could overwrite each other. If only one writes, add singleWriter=true to the location",
     );
   }
 
   #newObject(name: string): NewObject {
-    // Tells the object from that of another writer.
+    // Distinguishes this object from another writer's.
     const object = { ...this.#keyOf(name), Metadata: { writer: randomUUID() } };
     return this.#refuses === true ? { ...object, IfNoneMatch: "*" } : object;
   }

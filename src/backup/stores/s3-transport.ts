@@ -12,7 +12,7 @@ export interface S3Limits {
   readonly connectMs: number;
   /** For a silent connection. */
   readonly idleMs: number;
-  /** From the beginning of a request to that of the answer. */
+  /** From the beginning of a request to that of the response. */
   readonly answerMs: number;
 }
 
@@ -59,7 +59,7 @@ export class S3Transport extends NodeHttpHandler {
 
   #createProxied(proxy: string): NodeHttpHandler {
     if (!process.allowedNodeEnvironmentFlags.has("--use-env-proxy")) {
-      const expected = "expected 22.21, 24.5 or later, or the host of the store in NO_PROXY";
+      const expected = "expected 22.21, 24.5 or later, or the S3 host in NO_PROXY";
       throw new BackupError("usage", `Node.js ${process.version} cannot use a proxy: ${expected}`);
     }
     const { trust: secureContext, limits = LIMITS } = this.#options;

@@ -8,7 +8,7 @@ import { statusOf } from "./s3-errors.ts";
 /** Size of a part, in bytes; S3 takes up to 10,000 of them. */
 const PART_BYTES = 8 * 1024 * 1024;
 
-/** How often a request is repeated that S3 refuses because a similar one is under way. */
+/** Retries after a conflict with a concurrent write (HTTP 409). */
 const CONFLICTS_MAX = 5;
 const CONFLICT_MS = 200;
 
@@ -17,7 +17,7 @@ export interface NewObject {
   readonly Bucket: string;
   readonly Key: string;
   readonly Metadata: Readonly<Record<string, string>>;
-  /** Refuses the object if its name is taken. */
+  /** Rejects the object if its name is taken. */
   readonly IfNoneMatch?: "*";
 }
 

@@ -41,6 +41,6 @@ export async function readSealHeader(
     const header = { end: parsedEnd, sender, keys: { ...keys } };
     return { header, bytes: Buffer.concat([begin, text]) };
   } catch {
-    throw new SealError("its header was changed or cut off");
+    throw new SealError("its header is corrupt or truncated");
   }
 }

@@ -19,7 +19,7 @@ import {
 } from "../../system/files/index.ts";
 import { BackupError } from "../backup-error.ts";
 
-const EXPECTED_PUBLIC = "expected the line that 'ensemble backup keygen' has printed";
+const EXPECTED_PUBLIC = "expected the line printed by 'ensemble backup keygen'";
 
 /** A public key. */
 export interface Recipient {
@@ -36,9 +36,7 @@ export interface Identity {
 
 /** The public key of RFC 7748 in base64url, and a checksum. Keys of 0.2.0 have none. */
 const RECIPIENT = /^(x25519:([\w-]{43}))(?:\.([\w-]{4}))?$/u;
-/**
- * The scalar 5 × the order of the group − 1, as PKCS #8. It maps just the true keys to themselves.
- */
+/** The scalar 5 × group order − 1, as PKCS #8. It maps only valid public keys to themselves. */
 const MIRROR =
   "302e020100300506032b656e04220420" +
   "a023cdd083ef5bb82f10d62e59e15a6800000000000000000000000000000050";
@@ -74,7 +72,7 @@ export function readRecipients(source: string): Recipient[] {
   if (source.startsWith("x25519:")) return [parseRecipient(source, "the command line")];
   const text = readUserText(source);
   if (text.includes("PRIVATE KEY")) {
-    const hint = "who writes an archive should only have public ones";
+    const hint = "archive writers should only be given public keys";
     throw new BackupError("usage", `'${source}' has a private key: ${hint}`);
   }
   const lines = text.split("\n").map((line) => line.trim());
@@ -92,7 +90,7 @@ export function readIdentity(file: string): Identity {
     const publicKey = createPublicKey(key);
     return { key, recipient: { text: formatRecipient(publicKey), key: publicKey } };
   } catch {
-    const expected = "expected a file of 'ensemble backup keygen'";
+    const expected = "expected a file created by 'ensemble backup keygen'";
     throw new BackupError("usage", `Cannot read a private key from '${file}': ${expected}`);
   }
 }
@@ -105,14 +103,14 @@ function parseRecipient(text: string, place: string): Recipient {
     if (isRight) return { text: plain, key };
     throw new BackupError("usage", `'${text}' in ${place} is mistyped: ${EXPECTED_PUBLIC}`);
   }
-  throw new BackupError("usage", `'${text}' in ${place} is no public key: ${EXPECTED_PUBLIC}`);
+  throw new BackupError("usage", `'${text}' in ${place} is not a public key: ${EXPECTED_PUBLIC}`);
 }
 
 export function withChecksum(publicKey: string): string {
   return `${publicKey}.${createHash("sha256").update(publicKey).digest("base64url").slice(0, 4)}`;
 }
 
-/** Only one of 16 numbers is the public key of any private one, so this finds most typos. */
+/** Only one in 16 values is a valid public key, so this catches most typos. */
 function isTrueKey(publicKey: KeyObject, x: string): boolean {
   const privateKey = createPrivateKey({
     key: Buffer.from(MIRROR, "hex"),

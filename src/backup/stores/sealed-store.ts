@@ -20,7 +20,7 @@ const NOTE_NAME = "encrypted.json";
 
 const KEY_BYTES = 32;
 
-/** The keys of who uses an archive. */
+/** The encryption and decryption keys. */
 export interface SealKeys {
   readonly recipients: readonly Recipient[];
   readonly identities: readonly Identity[];
@@ -143,7 +143,7 @@ export class SealedStore implements ArchiveStore {
       throw new BackupError(
         "usage",
         `The archive ${this.title} is encrypted: expected the public keys of its readers as ` +
-          `--recipient. To go on without encryption, remove '${NOTE_NAME}' from it`,
+          `--recipient. To continue without encryption, remove '${NOTE_NAME}' from it`,
       );
     }
     this.#isAgreed = true;

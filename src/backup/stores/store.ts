@@ -1,4 +1,4 @@
-/** The interface of the places where an archive can be. */
+/** The interface of archive storage backends. */
 import { toError } from "../../base/index.ts";
 import { readStream } from "../../system/index.ts";
 import { BackupError } from "../backup-error.ts";
@@ -12,19 +12,19 @@ export interface LogEnd {
 
 export interface StoredObject {
   readonly name: string;
-  /** Null if the store does not tell. Encryption makes an object longer than its content. */
+  /** Null if the store does not say. Encryption makes an object longer than its content. */
   readonly bytes: number | null;
 }
 
 /**
- * A place for the objects of an archive: a folder, or a bucket. An object is written once, whole or
- * not at all, and never changes.
+ * A place for the objects of an archive: a directory, or a bucket. An object is written once, whole
+ * or not at all, and never changes.
  */
 export interface ArchiveStore {
-  /** The place, for messages. */
+  /** The location, for messages. */
   readonly title: string;
   /**
-   * Returns the names of the folders at the top, in ascending order. It opens none of them, and
+   * Returns the names of the directories at the top, in ascending order. It opens none of them, and
    * one may be empty, also in a versioned bucket.
    */
   listFolders(): Promise<string[]>;

@@ -53,7 +53,7 @@ export function unwrapKey(
     decipher.setAuthTag(wrapped.subarray(-TAG_BYTES));
     return Buffer.concat([decipher.update(wrapped.subarray(0, -TAG_BYTES)), decipher.final()]);
   } catch {
-    throw new SealError(`its key for ${text} was changed`);
+    throw new SealError(`its wrapped key for ${text} is corrupt`);
   }
 }
 

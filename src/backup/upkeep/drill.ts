@@ -1,6 +1,6 @@
 /**
- * Restores the newest moment in memory, and keeps the result as the next base. So the archive is
- * known to work, a later restore has less to replay, and the ensemble need not send its data again.
+ * The restore test: rebuilds the latest state in memory and stores it as the next base backup. This
+ * verifies the archive and shortens later restores, without a snapshot from the ensemble.
  */
 import { toError } from "../../base/index.ts";
 import { encodeSnapshotBody } from "../../wire/index.ts";
@@ -19,7 +19,7 @@ import { mergeSegments } from "./merge-segments.ts";
 
 export interface DrillOptions {
   readonly nowMs: number;
-  /** Whether to add a base only if the log since the last one is larger than that. */
+  /** Whether to add a base backup only if the log since the last one has outgrown its snapshot. */
   readonly isBaseOptional?: boolean;
 }
 
@@ -29,7 +29,7 @@ export interface Drilled {
   readonly warnings: readonly string[];
 }
 
-/** Also notes the time of the drill, and merges small segments. @throws BackupError */
+/** Also notes the time of the restore test, and merges small segments. @throws BackupError */
 export async function drill(
   store: ArchiveStore,
   ensemble: string,
@@ -42,8 +42,8 @@ export async function drill(
   const warnings = [...drilled.warnings];
   const warn = (what: string) => (error: unknown) =>
     warnings.push(`${what}: ${toError(error).message}`);
-  await removeOldNotes(store, ensemble, nowMs).catch(warn("Earlier drill records remain"));
-  await mergeSegments(store, ensemble).catch(warn("Segments stay apart"));
+  await removeOldNotes(store, ensemble, nowMs).catch(warn("Cannot delete old test records"));
+  await mergeSegments(store, ensemble).catch(warn("Cannot merge segments"));
   return { ...drilled, warnings };
 }
 
@@ -85,7 +85,7 @@ async function writeBase(
   return writer.finish({ timeMs: rebuilt.timeMs, isLeaderTime: rebuilt.isLeaderTime });
 }
 
-/** Removes the notes of earlier drills, and those of a wrong clock. */
+/** Deletes the records of earlier restore tests, and those dated in the future. */
 async function removeOldNotes(store: ArchiveStore, ensemble: string, nowMs: number): Promise<void> {
   const earlier = (await listNames(store, `${ensemble}/verified`)).filter((name) => {
     const timeMs = parseVerifiedName(name) ?? nowMs;

@@ -13,7 +13,7 @@ import type { Segment } from "../names/object-names-format.ts";
 import { inBatches } from "../stores/in-batches.ts";
 import type { ArchiveStore } from "../stores/store.ts";
 
-/** A segment with so many stored bytes stays as it is. */
+/** A segment with this many stored bytes stays as it is. */
 const LARGE_BYTES = 256 * 1024;
 
 /** Transactions for one segment, and the segments that they came from. */
@@ -22,7 +22,7 @@ interface Merger {
   readonly parts: Segment[];
 }
 
-/** Leaves alone what it cannot read, and what has other readers than a new object would have. */
+/** Skips segments that are unreadable, or encrypted for a different set of recipients. */
 export async function mergeSegments(store: ArchiveStore, ensemble: string): Promise<void> {
   const archive = await openArchive(store, ensemble);
   if (findFork(archive) !== null) return;
@@ -39,7 +39,7 @@ export async function mergeSegments(store: ArchiveStore, ensemble: string): Prom
   }
 }
 
-/** Returns segments that may be worth merging. A group ends at a base, where `prune` cuts. */
+/** Groups the merge candidates. A group ends at a base backup, where `prune` cuts. */
 function findGroups({ segments, bases, damage }: Archive): Segment[][] {
   const usable = segments.filter(({ name }) => !damage.has(name));
   const groups: Segment[][] = [];
@@ -91,7 +91,7 @@ async function replace(
 ): Promise<void> {
   if (merger === null || merger.parts.length < 2) return;
   const { run, parts } = merger;
-  // Two mergers must not remove each other's result, so only a shorter segment ever goes.
+  // Delete only strictly shorter segments, so concurrent merges keep each other's result.
   const shorter = parts.filter(
     ({ previous, last }) => previous > run.previous || last.zxid < run.end,
   );

@@ -1,14 +1,14 @@
-/** Decides which objects of an archive no kept moment needs any more. */
+/** Decides which archive objects the retention policy no longer needs. */
 import { latestTimeUpTo, type Archive } from "../archive/archive.ts";
 import { beginOf, objectsOf, type Manifest } from "../archive/manifest-format.ts";
 import { findKnownEnd, usableBases } from "../archive/restorable-moments.ts";
 import { parseBaseName } from "../names/object-names-format.ts";
 
-/** What stays in an archive. The newest base does, unless its history has expired. */
+/** The retention policy. The newest base backup is kept unless its history has expired. */
 export interface Retention {
-  /** Every moment of this last time stays; null keeps those since the newest base. */
+  /** Length of the recovery window; null keeps everything since the newest base backup. */
   readonly keepMs: number | null;
-  /** Of so many newest days, weeks and months with a base, the first base stays. In UTC. */
+  /** Keeps the first base backup of this many recent UTC days, weeks and months that have one. */
   readonly daily: number;
   readonly weekly: number;
   readonly monthly: number;
@@ -37,7 +37,7 @@ export function planPruning(
   const keepFromMs = keepMs === null ? Infinity : nowMs - keepMs;
   const bases = usableBases(archive);
   const newest = bases.at(-1);
-  // Without new bases something is wrong, and the old ones may be all that is left.
+  // Without new base backups something is wrong, and the old ones may be all that is left.
   const isStale = newest === undefined || (keepMs !== null && newest.timeMs < keepFromMs);
   if (isStale && !isFormer(archive, retention)) return null;
   const needed = bases.findLast((base) => isOlder(archive, base, keepFromMs));
@@ -75,13 +75,13 @@ function isFormer({ ensemble }: Archive, { former = [] }: Retention): boolean {
   return former.includes(ensemble);
 }
 
-/** Whether a base and all before it are older than a time. One wrong clock does not decide that. */
+/** Whether a base backup and everything before it predate a time. Tolerates one wrong clock. */
 function isOlder(archive: Archive, base: Manifest, timeMs: number): boolean {
   if (base.timeMs > timeMs) return false;
   return beginOf(base) <= timeMs || latestTimeUpTo(archive, base.exactFrom) <= timeMs;
 }
 
-/** Days, weeks or months: how many are kept, and which one has a time. */
+/** Days, weeks or months: how many to keep, and the period number of a timestamp. */
 interface Periods {
   readonly count: number;
   readonly numberOf: (timeMs: number) => number;

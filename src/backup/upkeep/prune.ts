@@ -1,7 +1,7 @@
 /**
- * Removes what no kept moment needs. A run only marks objects, and a later one removes them, so
- * that a restore that has begun before can still read them. Only a full store, which cannot take
- * the mark, is pruned at once.
+ * Applies the retention policy. One run marks objects and a later run deletes them, so that a
+ * restore in progress can still read them. Only a full store, which cannot store the mark, is
+ * pruned immediately.
  */
 import { toError } from "../../base/index.ts";
 import { withDamage, type Archive } from "../archive/archive.ts";
@@ -26,7 +26,7 @@ import { isExpired, planPruning, type PruningPlan, type Retention } from "./plan
 
 export interface PruneOptions {
   readonly nowMs: number;
-  /** The time of a leader, if it is known. The earlier one tells the age of moments. */
+  /** The leader's time, if known. Ages are computed from the earlier of the two clocks. */
   readonly leaderMs?: number;
   readonly retention: Retention;
   /** How long marked objects stay. */
@@ -40,7 +40,7 @@ export interface Pruned {
   readonly warnings: readonly string[];
 }
 
-/** An object that nobody has continued to write for this long has no writer any more, in ms. */
+/** An unfinished object is considered abandoned after this long, in ms. */
 const WRITING_MS_MAX = 86_400_000;
 
 /** Prunes one history by what it holds itself. */
@@ -67,11 +67,11 @@ export async function prune(
     if (unmarked.length > 0) await store.create(markName(ensemble, nowMs), [content]);
   } catch (error) {
     if (!isStoreFull(error)) throw error;
-    warnings.push(`${toError(error).message}. So the unneeded objects go without a grace period`);
+    warnings.push(`${toError(error).message}. Deleting expired objects without a grace period`);
     left = [];
   }
   if (goesWhole) {
-    // Without a part of it, the history could seem to have ended earlier.
+    // All or nothing: a partly deleted history could appear to have ended earlier.
     const waitingCount = left.length > 0 ? unneeded.length : 0;
     if (waitingCount === 0) await removeHistory(store, ensemble, unneeded);
     return { removedCount: unneeded.length - waitingCount + leftoverCount, waitingCount, warnings };
@@ -97,7 +97,7 @@ export async function prune(
   return { removedCount: removed.length + leftoverCount, waitingCount: left.length, warnings };
 }
 
-/** Plans so that the oldest base whose log stays is whole. Otherwise an older one must stand in. */
+/** Verifies the base backup that starts the recovery window, and falls back to an older one. */
 async function planSafely(
   store: ArchiveStore,
   opened: Archive,
@@ -107,7 +107,7 @@ async function planSafely(
   let archive = opened;
   const fork = findFork(archive);
   if (fork !== null) {
-    warnings.push(`${describeFork(archive, fork)}. So all of it stays`);
+    warnings.push(`${describeFork(archive, fork)}. Nothing is pruned`);
     return null;
   }
   for (;;) {
@@ -115,7 +115,8 @@ async function planSafely(
     if (plan === null || plan.names.length === 0) return plan;
     const damage = (await checkBase(store, plan.needed)).filter(({ error }) => !isLocked(error));
     if (damage.length === 0) return plan;
-    for (const { error } of damage) warnings.push(`${error.message}. So the base before it stays`);
+    for (const { error } of damage)
+      warnings.push(`${error.message}. Keeping the prior base backup`);
     archive = withDamage(archive, damage);
   }
 }
@@ -148,7 +149,7 @@ async function removeObjects(store: ArchiveStore, names: readonly string[]): Pro
     names.filter((name) => !isOfBase(name)),
     remove,
   );
-  // Manifests go first, because readers ignore a base without one.
+  // Manifests go first, because readers ignore a base backup without one.
   await inBatches(names.filter(isManifestName), remove);
   await inBatches(
     names.filter((name) => isOfBase(name) && !isManifestName(name)),
@@ -162,7 +163,7 @@ async function listContent(store: ArchiveStore, ensemble: string): Promise<strin
   return names.filter((name) => isObjectName(name) && parseMarkName(name) === null);
 }
 
-/** The bases go first, from the oldest on. So a run that stops leaves the true end, or nothing. */
+/** Deletes manifests first, oldest first: an interrupted run leaves the latest state or nothing. */
 async function removeHistory(
   store: ArchiveStore,
   ensemble: string,
@@ -189,7 +190,7 @@ async function removeLeftovers(
   return parts.length + ((await store.removeUnfinished?.(ensemble, untilMs)) ?? 0);
 }
 
-/** Notes from where on the log is complete, in place of earlier notes. */
+/** Notes from where the log is complete, in place of earlier notes. */
 async function noteLogStart(store: ArchiveStore, ensemble: string, zxid: bigint): Promise<void> {
   const earlier = (await listNames(store, `${ensemble}/pruned`)).filter(
     (name) => (parsePrunedName(name) ?? zxid) < zxid,

@@ -24,7 +24,7 @@ export class Schedule {
       throw badExpression(names.expression, expression);
     }
     if (this.#cron.nextRun() !== null) return;
-    const problem = `${names.expression} is '${expression}': expected a day that the calendar has`;
+    const problem = `${names.expression} is '${expression}': this date never occurs`;
     throw new BackupError("usage", problem);
   }
 

@@ -1,6 +1,6 @@
 /**
- * Looks after the archive while an archiver runs: makes new bases by drills, and prunes. None of
- * this holds up the archiving.
+ * Background maintenance of the archive: restore tests, base backups and pruning. None of it blocks
+ * archiving.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { toError, type Clock } from "../../base/index.ts";
@@ -24,42 +24,42 @@ interface DrillOrder {
 export interface UpkeepOptions {
   readonly store: ArchiveStore;
   readonly clock: Clock;
-  /** When to make a base; null makes a drill after `findDrillPause()`. */
+  /** When to make a base backup; null runs a restore test after `findDrillPause()`. */
   readonly schedule: Schedule | null;
   readonly baseAfter: number;
   /** Null never removes anything. */
   readonly retention: Retention | null;
-  /** Makes a base from the archive, which proves it; null if this archiver cannot read it. */
+  /** Runs a restore test; null if this archiver has no key to read the archive. */
   readonly drill: ((order: DrillOrder, signal: AbortSignal) => Promise<Drilled>) | null;
-  /** Makes a base from the ensemble. */
+  /** Makes a base backup from the ensemble. */
   readonly createBase: (
     signal: AbortSignal,
   ) => Promise<{ readonly ensemble: string; readonly manifest: Manifest }>;
 }
 
-/** Pause between two looks at the clock and the archive's size, in ms. */
+/** Interval between checks for due work, in ms. */
 const LOOK_MS = 1000;
-/** Pauses between two looks at the newest base, and at all objects, in ms. */
+/** Intervals between checks of the newest base backup, and of all objects, in ms. */
 const CHECK_BASE_MS = 10_000;
 const CHECK_ALL_MS = 10 * 60_000;
-/** Pause before another try to make a base or to prune, in ms. */
+/** Pause before a retry to make a base backup or to prune, in ms. */
 const BASE_RETRY_MS = 15 * 60_000;
 /** The pause between two bases that repair the archive doubles within these limits, in ms. */
 const REPAIR_MS_MIN = 60_000;
 const REPAIR_MS_MAX = 3_600_000;
-/** Pause before another try to read the archive, in ms. */
+/** Pause before a retry to read the archive, in ms. */
 const READ_RETRY_MS = 60_000;
 /** How long a restore may read objects after the run that found them unneeded, in ms. */
 const GRACE_MS = 3_600_000;
 
 const DAY_MS = 86_400_000;
 
-/** Returns the time between two drills without a schedule, in ms. Only a new base frees the old. */
+/** Returns the default restore test interval, in ms. Pruning needs a newer base backup. */
 export function findDrillPause(retention: Retention | null): number {
   return Math.max(GRACE_MS, Math.min(DAY_MS, retention?.keepMs ?? DAY_MS));
 }
 
-/** A pause that ends later than it could was begun by a wrong clock. */
+/** A deadline more than `pauseMs` away was set by a wrong clock, and is ignored. */
 function isWaiting(untilMs: number, pauseMs: number, nowMs: number): boolean {
   return nowMs < untilMs && untilMs <= nowMs + pauseMs;
 }
@@ -70,11 +70,11 @@ export class Upkeep {
   readonly #onEvent: (event: ArchiverEvent | UpkeepEvent) => void;
   /** The next time of the schedule; undefined before the archive was read. */
   #slotMs: number | undefined;
-  /** When to try again to make a base; null if the last try succeeded. */
+  /** When to try again to make a base backup; null if the last attempt succeeded. */
   #baseRetryMs: number | null = null;
   #readRetryMs = 0;
   #checkedMs: { base: number; all: number } | undefined;
-  /** When this archiver last made a drill or a base, in ms. */
+  /** When this archiver last ran a restore test or took a base backup, in ms. */
   #renewedMs = 0;
   /** In monotonic ms. */
   #prunedMs = -Infinity;
@@ -129,7 +129,7 @@ export class Upkeep {
     return isWanted && this.#options.clock.monotonicMs() - this.#prunedMs >= BASE_RETRY_MS;
   }
 
-  /** People and their rules for buckets remove objects, too. */
+  /** Detects objects deleted manually or by bucket lifecycle rules. */
   async #checkArchive(): Promise<void> {
     const nowMs = this.#options.clock.monotonicMs();
     const checked = (this.#checkedMs ??= { base: nowMs, all: nowMs });
@@ -138,7 +138,7 @@ export class Upkeep {
       await this.#try("status", () => this.#status.refresh());
     } else if (nowMs - checked.base >= CHECK_BASE_MS) {
       checked.base = nowMs;
-      // A store that is away shows in the archiving itself.
+      // Archiving itself reports an unreachable store.
       await this.#status.checkBase().catch(() => undefined);
     }
   }
@@ -158,7 +158,7 @@ export class Upkeep {
     if (this.#baseRetryMs !== null) return !isWaiting(this.#baseRetryMs, BASE_RETRY_MS, nowMs);
     if (this.#status.needsNewBase) return clock.monotonicMs() >= this.#repair.untilMs;
     if (schedule !== null) {
-      // A time that passed while no archiver ran is made up for.
+      // Catch up on a run that was missed while no archiver was running.
       this.#slotMs ??= schedule.nextMs(Math.min(nowMs, Math.max(base.timeMs, verifiedMs ?? 0)));
       this.#slotMs = Math.min(this.#slotMs, schedule.nextMs(nowMs));
       if (this.#slotMs <= nowMs) {
@@ -167,18 +167,18 @@ export class Upkeep {
         return true;
       }
     }
-    // By the archiver's own clock: the leader's may be anywhere.
+    // Uses the archiver's clock, because the leader's may be skewed.
     const times = [beginOf(base), verifiedMs ?? 0, this.#renewedMs];
     const lastMs = Math.max(0, ...times.filter((timeMs) => !isFuture(timeMs, nowMs)));
     const isLate = schedule === null && nowMs >= lastMs + findDrillPause(retention);
     return isLate || newCount >= baseAfter;
   }
 
-  /** Makes a base from the archive or, if that fails, from the ensemble. */
+  /** Makes a base backup from the archive or, if that fails, from the ensemble. */
   async #renewBase(ensemble: string, signal: AbortSignal): Promise<boolean> {
     const { drill, schedule, retention, baseAfter } = this.#options;
     const { newCount } = this.#status;
-    // Where nothing is removed, a base for each day would cost more than the log.
+    // Where nothing is removed, a base backup for each day would cost more than the log.
     const isBaseOptional = schedule === null && retention === null && newCount < baseAfter;
     if (this.#status.needsNewBase) return this.#createBase(signal).finally(() => this.#backOff());
     if (drill === null) return newCount === 0 || isBaseOptional || this.#createBase(signal);

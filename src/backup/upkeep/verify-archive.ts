@@ -1,4 +1,4 @@
-/** Restores all of a history in memory, and names everything that is damaged or missing. */
+/** Restores all of a history in memory, and names everything that is corrupt or missing. */
 import { formatHex } from "../../wire/index.ts";
 import { ArchiveReader, UnusableObject } from "../archive/archive-reader.ts";
 import type { Archive } from "../archive/archive.ts";
@@ -25,7 +25,7 @@ import type { ArchiveStore } from "../stores/store.ts";
 /**
  * Returns a sentence for each problem.
  *
- * @param onGood gets the moments from each good base up to the next one.
+ * @param onGood gets the recovery points from each good base up to the next one.
  * @throws BackupError `usage` if a key is missing, `unavailable` if only reads have failed.
  */
 export async function verifyArchive(
@@ -83,7 +83,7 @@ export function findProblems(archive: Archive): string[] {
   ];
 }
 
-const SPARE = ". Other segments have all of it, so you can remove it";
+const SPARE = ". Other segments contain all its transactions, so you can remove it";
 
 function isSpare(archive: Archive, name: string): boolean {
   const segment = archive.segments.find((each) => each.name === name && each.old === undefined);
@@ -91,7 +91,7 @@ function isSpare(archive: Archive, name: string): boolean {
   return (chainFrom(archive, segment.previous).at(-1)?.last.zxid ?? 0n) >= segment.last.zxid;
 }
 
-/** Reads what no replay has needed: damaged bases, and segments after holes or in two copies. */
+/** Reads what no replay has needed: corrupt bases, and segments after holes or in two copies. */
 async function readOthers(reader: ArchiveReader, read: ReadonlySet<string>): Promise<void> {
   const usable = usableBases(reader.archive);
   for (const base of reader.archive.bases.filter((each) => !usable.includes(each))) {
@@ -102,7 +102,7 @@ async function readOthers(reader: ArchiveReader, read: ReadonlySet<string>): Pro
   const others = segments.filter(({ name }) => !read.has(name) && !damage.has(name));
   for await (const { segment, error } of readSegments(reader.store, others)) {
     const { name, first } = segment;
-    // After one has vanished, the new listing tells which others were merged.
+    // After a segment has vanished, the new listing shows which others were merged.
     const isListed = (): boolean => reader.archive.segments.some((each) => each.name === name);
     if (error !== null && isListed()) await reader.reject({ name, zxid: first.zxid, error });
   }
@@ -129,13 +129,13 @@ function findLosses(archive: Archive): string[] {
   const known = findKnownMoments(archive);
   return [...new Set(lost)].sort(compareZxids).flatMap((zxid) => {
     const before = known.findLast((moment) => moment.zxid < zxid);
-    // A damaged object that does not tell its end may hold it, and is named already.
+    // A corrupt object with an unknown end may contain it, and is already reported.
     const isNamed = [...damage.keys()].some((name, index) => {
       const isOpen = !segments.some((each) => each.name === name && each.old === undefined);
       return isOpen && damaged[index]! >= (before?.zxid ?? 0n) && damaged[index]! <= zxid;
     });
     if (isNamed) return [];
     const from = before === undefined ? "" : `after ${spellMoment(before)} and `;
-    return [`'${ensemble}' has lost objects with what came ${from}up to ${formatHex(zxid)}`];
+    return [`'${ensemble}' is missing the transactions ${from}up to ${formatHex(zxid)}`];
   });
 }

@@ -66,7 +66,7 @@ test("an only voter keeps leading while its disk stalls", async () => {
   const override = { ...calm, isFaultless: false, voters: 1, observers: 0, faults, disk };
   const lines: string[] = [];
   const [result] = await runSeeds({ seeds: [1], override, print: (line) => lines.push(line) });
-  expect(lines.join()).toContain("Sync of the transaction log was slow");
+  expect(lines.join()).toContain("Fsync of the transaction log was slow");
   expect([result?.failure, result?.epochs]).toEqual([undefined, 1]);
 });
 
